@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "wire/encoded.h"
 #include "wire/envelope.h"
 #include "wire/memberlist.h"
 
@@ -16,14 +17,6 @@ constexpr std::array<std::uint8_t, 6> kVersions{1, 5, 2, 2, 5, 5};
 
 Ping ping() { return {SeqNo{123456}, "node-0042", kIp, 7946, "node-0007"}; }
 Alive alive() { return {Incarnation{3}, "node-0042", kIp, 7946, as_bytes("meta"), kVersions}; }
-
-template <class Message>
-Bytes encoded(const Message& message) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  encode(out, message);
-  return bytes;
-}
 
 template <class Message>
 void write(benchmark::State& state, const Message& message) {
@@ -39,7 +32,7 @@ void write(benchmark::State& state, const Message& message) {
 
 template <class Message>
 void read(benchmark::State& state, const Message& message) {
-  const Bytes bytes = encoded(message);
+  const Bytes bytes = wire::encoded(message);
   for (auto _ : state) {
     auto decoded = decode_datagram_message(bytes);
     benchmark::DoNotOptimize(decoded);
@@ -74,7 +67,7 @@ void table_write(benchmark::State& state) {
 }
 void table_read(benchmark::State& state) {
   const Table table(static_cast<std::size_t>(state.range(0)));
-  const Bytes bytes = encoded(table.message);
+  const Bytes bytes = wire::encoded(table.message);
   for (auto _ : state) {
     auto decoded = decode_stream_message(bytes, 1u << 20, 64u << 20);
     benchmark::DoNotOptimize(decoded);
@@ -90,7 +83,7 @@ struct Packet {
       names.push_back("node-" + std::to_string(10000 + i));
       Alive news = alive();
       news.node = names.back();
-      messages.push_back(encoded(news));
+      messages.push_back(wire::encoded(news));
     }
     for (const auto& message : messages) views.emplace_back(message);
   }

@@ -3,7 +3,8 @@
 
 #include "base/byte_io.h"
 #include "fuzz/fuzz.h"
-#include "wire/fault.h"
+#include "wire/decode_error.h"
+#include "wire/encoded.h"
 
 namespace hearsay::fuzz {
 
@@ -11,9 +12,7 @@ namespace hearsay::fuzz {
 template <class Message>
 void again(const Bytes& bytes, const wire::Decoded<Message>& message) {
   if (!message) return;
-  Bytes once;
-  base::ByteWriter out(once);
-  encode(out, *message);
+  const Bytes once = wire::encoded(*message);
   const ByteView body = ByteView(once).subspan(3);  // without the type bytes
   REQUIRE(body.size() <= bytes.size());
   REQUIRE(same(body, ByteView(bytes).first(body.size())));

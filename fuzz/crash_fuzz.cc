@@ -1,6 +1,7 @@
 // Messages about crashes: a decoded message is the same after encoding and decoding.
 #include "fuzz/fuzz.h"
 #include "wire/crash.h"
+#include "wire/encoded.h"
 #include "wire/memberlist.h"
 
 using namespace hearsay;
@@ -9,9 +10,7 @@ namespace {
 
 template <class Message>
 Bytes payload_of(const Message& message, bool on_stream) {
-  Bytes bytes;
-  base::ByteWriter out(bytes);
-  encode(out, message);
+  const Bytes bytes = wire::encoded(message);
   if (!on_stream) return Bytes(bytes.begin() + 1, bytes.end());
   const auto read = wire::decode_stream_message(bytes, 1, 4096);
   REQUIRE(read && *read);

@@ -41,7 +41,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   REQUIRE(wire::seal_datagram(envelope, opened.messages, (choice & 8) != 0, (choice & 16) != 0, scratch, again));
   wire::OpenedDatagram reopened;
   REQUIRE(wire::open_datagram(envelope, again, reopened));
-  REQUIRE(reopened.messages.size() == opened.messages.size() && reopened.faulty_parts == 0);
+  REQUIRE(reopened.messages.size() == opened.messages.size() && reopened.malformed_parts == 0);
   for (std::size_t i = 0; i < opened.messages.size(); ++i) {
     REQUIRE(fuzz::same(reopened.messages[i], opened.messages[i]));
   }

@@ -1,14 +1,13 @@
 // Messages of the heartbeat protocol: a decoded message gives the same bytes when encoded again.
 #include "fuzz/fuzz.h"
+#include "wire/encoded.h"
 #include "wire/heartbeat.h"
 
 using namespace hearsay;
 
 namespace {
 Bytes body_of(const wire::Heartbeat& message) {
-  Bytes bytes;
-  base::ByteWriter out(bytes);
-  wire::encode(out, message);
+  const Bytes bytes = wire::encoded(message);
   return Bytes(bytes.begin() + 3, bytes.end());  // without the type bytes
 }
 }  // namespace

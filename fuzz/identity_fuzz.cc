@@ -23,7 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const Bytes bytes = fuzz::exact({data, size});
   const auto begins_with = [&](const Bytes& again) { return as_text(bytes).starts_with(as_text(again)); };
   if (const auto record = wire::decode_record(bytes)) REQUIRE(begins_with(unsigned_bytes(*record)));
-  if (const auto application = wire::decode_application(bytes)) REQUIRE(begins_with(unsigned_bytes(*application)));
+  if (const auto request = wire::decode_certificate_request(bytes)) REQUIRE(begins_with(unsigned_bytes(*request)));
   using namespace wire;
   check_messages<IdentityNews, RecordsRequest, RecordsAnswer, AdoptionVisit, AdoptionAnswer, IdentityHello,
                  NewcomerRequest, NewcomerAnswer>(bytes);

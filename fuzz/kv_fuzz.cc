@@ -4,6 +4,7 @@
 #include "services/kv/proof.h"
 #include "services/kv/repair.h"
 #include "sim/driver/toy_identity.h"
+#include "wire/encoded.h"
 
 using namespace hearsay;
 
@@ -12,19 +13,11 @@ namespace {
 constexpr std::size_t kHeadBytes = 3;  // memberlist's type and ours
 
 template <class Message>
-Bytes written(const Message& message) {
-  Bytes out;
-  base::ByteWriter writer(out);
-  wire::encode(writer, message);
-  return out;
-}
-
-template <class Message>
 bool same_again(const wire::Decoded<Message>& message, wire::Decoded<Message> (*decode)(ByteView)) {
   if (!message) return false;
-  const Bytes once = written(*message);
+  const Bytes once = wire::encoded(*message);
   const auto again = decode(ByteView(once).subspan(kHeadBytes));
-  REQUIRE(again && written(*again) == once);
+  REQUIRE(again && wire::encoded(*again) == once);
   return true;
 }
 
@@ -52,7 +45,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (same_again(ask, wire::decode_kv_ask)) {
     services::kv::take_all(store, ask->records, 1000, kLatest, changed);
     const auto told = services::kv::answer_to(store, *ask);
-    REQUIRE(wire::decode_kv_answer(ByteView(written(told)).subspan(kHeadBytes)));
+    REQUIRE(wire::decode_kv_answer(ByteView(wire::encoded(told)).subspan(kHeadBytes)));
   }
   if (answer) {
     services::kv::take_all(store, answer->records, 1000, kLatest, changed);

@@ -441,14 +441,14 @@ class Play {
     perform();
   }
   // Reports that the keys were saved, or could not be.
-  void saved(bool fault) {
+  void saved(bool error) {
     const SaveKeys save = saves_.front();
     saves_.clear();
-    if (!fault) {
+    if (!error) {
       envelope_.keyring = {};
       for (const Bytes& key : save.keys) envelope_.keyring.add(key);
     }
-    node_->on_reply(now(), save.call, Saved{fault ? "full" : ""});
+    node_->on_reply(now(), save.call, Saved{error ? "full" : ""});
     perform();
   }
   void reply(unsigned who) {

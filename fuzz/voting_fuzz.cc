@@ -1,5 +1,6 @@
-// Messages of elections by voters: a decoded message is the same after encoding.
+// Messages of elections by voters, and of rollouts: a decoded message is the same after encoding.
 #include "fuzz/again.h"
+#include "wire/rollouts.h"
 #include "wire/voting.h"
 
 using namespace hearsay;
@@ -8,5 +9,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const Bytes bytes = fuzz::exact({data, size});
   fuzz::again(bytes, wire::decode_vote_request(bytes));
   fuzz::again(bytes, wire::decode_vote_answer(bytes));
+  fuzz::again(bytes, wire::decode_rollout_departures(bytes));
   return 0;
 }

@@ -23,8 +23,8 @@ std::vector<Bytes> make_identities(std::size_t nodes) {
   }
   keys.issue({.kind = wire::Record::Kind::requirement});
   std::vector<Bytes> files;
-  for (const trust::SecretKeys& one : secrets) {
-    keys.set_own(one);
+  for (const trust::SecretKeys& secret : secrets) {
+    keys.set_own(secret);
     files.push_back(services::identity::write_file(keys));
   }
   return files;

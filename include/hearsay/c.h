@@ -40,7 +40,7 @@ typedef enum hearsay_code {
   HEARSAY_REFUSED = 8,      // a peer refused
   HEARSAY_TIMED_OUT = 9,    // no end within 30 s; it may still have an effect
   HEARSAY_IO = 10,          // the operating system refused, or memory ran out
-  HEARSAY_DEFUNCT = 11,     // the host found a fault of its own
+  HEARSAY_DEFUNCT = 11,     // the host found an error of its own
   HEARSAY_WRONG_VERSION = 12
 } hearsay_code;
 

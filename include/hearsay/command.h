@@ -100,7 +100,7 @@ struct ForceLeave {
 // Applies contact.seeds and the settings that docs/reference/settings.md marks for reload, and ignores the rest of
 // `config`. Intervals that have begun keep their length. Members that the new admission policy refuses are
 // forgotten. All or nothing.
-// Errors: invalid_config (all faults in the cause), wrong_state (other tags while leaving).
+// Errors: invalid_config (all errors in the cause), wrong_state (other tags while leaving).
 struct Reconfigure {
   CommandId id;
   Config config;

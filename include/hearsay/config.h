@@ -306,7 +306,7 @@ struct Config {
   static Config of(Profile profile);
 };
 
-// One fault of a configuration. `key` is the name in the configuration file ("swim.probe_timeout").
+// One error of a configuration. `key` is the name in the configuration file ("swim.probe_timeout").
 struct ConfigFault {
   std::string key;
   std::string cause;
@@ -320,7 +320,7 @@ std::size_t encoded_bytes(const Tags& tags);
 // Why tags that are too large are refused, with their sizes; empty if they fit.
 std::string tags_complaint(const Tags& tags);
 
-// All faults; empty if Node::create accepts the configuration.
+// All errors; empty if Node::create accepts the configuration.
 std::vector<ConfigFault> validate(const Config& config);
 
 }  // namespace hearsay

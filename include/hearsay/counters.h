@@ -29,14 +29,14 @@ namespace hearsay {
   X(dropped_stream_limit, "streams refused because too many are open")                        \
   X(dropped_stream_size, "streams or packets dropped because they grew too large")            \
   X(dropped_merge_entry, "push/pull entries skipped because they are not valid")              \
-  X(dropped_newcomers, "members whom only strangers knew and who did not answer")             \
+  X(dropped_newcomers, "members named only by unknown senders that did not answer")           \
   X(dropped_members_limit, "members not taken because the table is full")                     \
   X(dropped_admission, "news of members that the admission policy refuses")                   \
   X(dropped_rumor_limit, "rumors dropped because the queue is full")                          \
   X(dropped_rumor_size, "rumors refused because they fit no packet")                          \
   X(dropped_incarnation, "claims with an absurdly high incarnation, or one we cannot outbid") \
   X(dropped_name_conflict, "joins refused because the name is taken")                         \
-  X(dropped_links, "links in trouble not watched because there are too many")                 \
+  X(dropped_links, "failing links not watched because there are too many")                    \
   X(dropped_intent_limit, "intents about unknown members not kept")                           \
   X(dropped_claim_limit, "claims dropped because too many were made by one input")            \
   X(dropped_user_message, "user messages of a kind that this node does not serve")            \
@@ -73,7 +73,7 @@ namespace hearsay {
   X(state_news, "news of members' own states taken")                                          \
   X(state_fetches, "times that states were fetched over a stream")                            \
   X(catch_ups, "times that this node was far behind and caught up in bulk")                   \
-  X(state_lives, "times that others knew a former life of our own state and it began anew")   \
+  X(state_lives, "times that others knew an earlier run of our own state, so it was reset")   \
   X(dropped_state_owner, "news of states of nodes that are no members")                       \
   X(dropped_state_limit, "news of states not taken because they are too large")               \
   X(dropped_unsigned, "entries not taken because none of their signers has signed them")      \

@@ -276,7 +276,7 @@ struct KvFigures {
   std::uint32_t unsaved = 0;    // not yet on the disk
   std::uint8_t progress = 100;  // how much of another member's store has come, in percent
   std::int64_t clock_ms = 0;    // by how much this machine's clock is ahead of most others
-  std::string fault;            // why the disk refuses entries; empty: no fault
+  std::string fault;            // why the disk refuses entries; empty: no error
   // True shortly after a start: others may have later values, because the entries have not yet been compared with
   // another member. Ends within seconds, even if no member answers.
   bool behind = false;

@@ -43,7 +43,7 @@ struct Leader {
   std::uint64_t epoch = 0;
   std::string member;  // the member that reports it: the leader's own one, or one that watches an election
   State state = State::leads;
-  // The address of another program that claimed the same epoch, and lost. Then the election itself is faulty.
+  // The address of another program that claimed the same epoch, and lost. Then the election itself is broken.
   std::string rival;
 
   bool leads() const { return state == State::leads; }

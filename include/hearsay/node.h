@@ -9,7 +9,7 @@
 //   }
 //
 // A node owns no clock, socket, file, thread or random source. It belongs to one thread. Calls that return nothing
-// cannot fail: a peer's faults are counted, the caller's faults end in a CommandDone.
+// cannot fail: a peer's errors are counted, the caller's errors end in a CommandDone.
 #pragma once
 
 #include <cstdint>
@@ -97,7 +97,7 @@ struct Resources {
 enum class NetFault : std::uint8_t {
   refused,      // the machine is there, but nobody listens on that port
   unreachable,  // silence until the deadline, or no route there
-  own,          // we have no descriptor, port or buffer left: not the peer's fault
+  own,          // we have no descriptor, port or buffer left: not caused by the peer
 };
 
 // The events of a stream.
@@ -107,6 +107,8 @@ struct StreamOpened {
   bool inbound = false;  // accepted by the driver (odd id); otherwise the answer to OpenStream
   Address local{};       // inbound: our address that the peer reached; invalid if unknown
 };
+// A connection that the peer accepted and then reset is better reported as opened and closed. The peer may only be
+// busy, so a join then tries again.
 struct StreamFailed {  // the answer to an OpenStream that failed; the stream is gone
   StreamId stream;
   std::string why;  // for people
@@ -130,7 +132,7 @@ struct Resolved {
   std::vector<Address> addresses;
   std::string why;
 };
-// The answer to SaveKeys. Without a fault the keys are saved.
+// The answer to SaveKeys. Without an error the keys are saved.
 struct Saved {
   std::string fault;
 };
@@ -218,7 +220,7 @@ struct NodeInfo {
 
 class Node {
  public:
-  // Creates a node, which announces itself. Errors: invalid_config (the cause names all faults).
+  // Creates a node, which announces itself. Errors: invalid_config (the cause names all errors).
   static Result<std::unique_ptr<Node>> create(const Config& config, const Resources& resources, Now now);
   ~Node();
   Node(const Node&) = delete;

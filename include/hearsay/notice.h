@@ -52,7 +52,7 @@ struct Evidence {
 };
 const char* name_of(Evidence::Source source);
 
-// A member appeared, its status, tags or address changed, or there is news about its trouble.
+// A member appeared, its status, tags or address changed, or there is news about an accusation against it.
 struct MemberChange {
   enum class What : std::uint8_t {
     joined,     // it is new, or back after it had failed or left
@@ -233,7 +233,7 @@ struct Warning {
   std::string text;
 };
 
-// This node found a fault of its own, or lost its name to another (ConflictPolicy::stop), and has stopped.
+// This node found an error of its own, or lost its name to another (ConflictPolicy::stop), and has stopped.
 struct Defunct {
   std::string why;
 };

@@ -9,6 +9,12 @@
 #include <utility>
 #include <variant>
 
+// In release 0.1, Result was tl::expected. Where that library is installed, the two convert to each other.
+#if !defined(HEARSAY_NO_TL_EXPECTED) && __has_include(<tl/expected.hpp>)
+#define HEARSAY_HAS_TL_EXPECTED
+#include <tl/expected.hpp>
+#endif
+
 namespace hearsay {
 
 // The kind of failure, for programs. People read Error::cause.
@@ -23,7 +29,7 @@ enum class Errc {
   refused,           // a peer refused
   timed_out,         // did not end within the given time; may still have an effect
   io,                // the operating system refused
-  defunct,           // this node found a fault of its own and stopped
+  defunct,           // this node found an error of its own and stopped
 };
 
 // An error for people and programs. `cause` says what is wrong, `cure` what to do about it (may be empty).
@@ -55,6 +61,13 @@ class NoValue : public std::exception {
 template <class E>
 struct Failure {
   explicit Failure(E why) : error(std::move(why)) {}
+#ifdef HEARSAY_HAS_TL_EXPECTED
+  operator tl::unexpected<E>() const { return tl::unexpected<E>(error); }
+  template <class T>
+  operator tl::expected<T, E>() const {
+    return tl::unexpected<E>(error);
+  }
+#endif
   E error;
 };
 
@@ -83,6 +96,20 @@ class Result {
   template <class F>
   requires std::constructible_from<E, F&&> Result(Failure<F> failure)
       : state_(std::in_place_index<1>, std::move(failure.error)) {}
+
+#ifdef HEARSAY_HAS_TL_EXPECTED
+  Result(tl::unexpected<E> failure) : Result(Failure(std::move(failure).value())) {}
+  template <std::same_as<T> U>
+  Result(tl::expected<U, E> other) : Result(converted<Result, Failure<E>>(std::move(other))) {}
+  template <std::same_as<T> U>
+  operator tl::expected<U, E>() const& {
+    return converted<tl::expected<U, E>, tl::unexpected<E>>(*this);
+  }
+  template <std::same_as<T> U>
+  operator tl::expected<U, E>() && {
+    return converted<tl::expected<U, E>, tl::unexpected<E>>(std::move(*this));
+  }
+#endif
 
   bool has_value() const { return state_.index() == 0; }
   explicit operator bool() const { return has_value(); }
@@ -167,6 +194,15 @@ class Result {
   }
 
  private:
+  template <class To, class ToError, class From>
+  static To converted(From from) {
+    if (!from.has_value()) return ToError(std::move(from).error());
+    if constexpr (std::is_void_v<T>) {
+      return To();
+    } else {
+      return To(*std::move(from));
+    }
+  }
   template <class Self, class F>
   static decltype(auto) called(Self&& self, F&& f) {
     if constexpr (std::is_void_v<T>) {

@@ -94,7 +94,8 @@ struct Rollout {
   std::vector<std::string> not_taking_part{};  // the other members that are up
   std::vector<Past> history{};                 // the latest first
   Cause cause = Cause::none;
-  std::uint32_t needed = 0;  // how many members must have the version for a success
+  std::uint32_t needed = 0;          // how many members must have the version for a success
+  bool is_restored_in_part = false;  // it is halted, because the restore of a snapshot has not ended
 };
 const char* name_of(Rollout::State state);
 const char* name_of(Rollout::Cause cause);
@@ -188,6 +189,24 @@ struct RolloutFigures {
   std::uint32_t blocked = 0;
   std::uint32_t halted = 0;
   std::map<Rollout::Cause, std::uint32_t> blocked_by{};
+};
+
+// For drivers that save a node's state (Host does). After a restart, a node needs these members to tell whether it
+// is cut off from most of those that take part.
+struct EphemeralParticipant {
+  std::string prefix;
+  std::string name;
+  WallTime last_up{};
+  bool operator==(const EphemeralParticipant&) const = default;
+};
+struct ReadEphemeralParticipants {
+  static constexpr bool kIsQuestion = true;
+  using Answer = std::vector<EphemeralParticipant>;
+  WallTime now{};
+};
+struct ResumeEphemeralParticipants {
+  struct Answer {};
+  std::vector<EphemeralParticipant> participants;
 };
 
 }  // namespace hearsay

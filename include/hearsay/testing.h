@@ -7,7 +7,7 @@
 //   cluster.run_for(10s);
 //   EXPECT_EQ(logic.owner_of("key"), "bob");
 //
-// For one thread. Callbacks run only in run_for, and may call everything below. An unknown member or a faulty
+// For one thread. Callbacks run only in run_for, and may call everything below. An unknown member or an invalid
 // configuration throws NoValue (result.h).
 #pragma once
 

@@ -51,7 +51,7 @@ struct ZoneInfo {
 };
 const char* name_of(ZoneInfo::State state);
 const char* name_of(ZoneInfo::Fault fault);
-// Cause and cure of the zone's fault; empty if it has none.
+// Cause and cure of the zone's error; empty if it has none.
 std::string explain_fault(const ZoneInfo& zone);
 
 // All zones, by name. Empty if this node has no zone.

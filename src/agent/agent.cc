@@ -9,8 +9,9 @@
 #include "agent/agent_parts.h"
 #include "agent/config/services.h"
 #include "agent/member/own_keys.h"
-#include "agent/text.h"
 #include "agent/version.h"
+#include "api/text.h"
+#include "base/duration_text.h"
 #include "base/listed.h"
 #include "hearsay/events.h"
 #include "hearsay/leader.h"
@@ -45,7 +46,7 @@ LiveSettings::Load Agent::Impl::reader_of(std::function<Loaded()> load) {
       return loaded;
     };
     reader.run(with_tokens, kReadPatience, [done, hangs](std::optional<Loaded> loaded) {
-      if (!loaded) return hangs("within " + duration_text(kReadPatience));
+      if (!loaded) return hangs("within " + base::duration_text(kReadPatience));
       done(*std::move(loaded));
     });
   };
@@ -111,7 +112,7 @@ void Agent::Impl::on_handler_notice(ServiceReport report) {
   on_report(report);
 }
 
-void Agent::Impl::on_report(const ServiceReport& report) { on_notice({{{}, wall_now()}, report}); }
+void Agent::Impl::on_report(const ServiceReport& report) { on_notice({{{}, api::wall_now()}, report}); }
 
 void Agent::Impl::on_access_changed() {
   const Access now = access();
@@ -143,9 +144,9 @@ void Agent::Impl::reload(const std::function<void(Result<Reloaded>)>& done) {
 void Agent::Impl::log_reload(const Result<Reloaded>& reloaded) {
   if (!reloaded) return log.error("not reloaded: " + reloaded.error().cause + "; " + reloaded.error().cure);
   for (const auto& warning : reloaded->warnings) log.warning(warning);
-  if (!reloaded->faults.empty()) {
+  if (!reloaded->errors.empty()) {
     log.error("not reloaded: the configuration has errors; the old one stays in force");
-    for (const auto& fault : reloaded->faults) log.error("configuration error: " + describe(fault));
+    for (const auto& error : reloaded->errors) log.error("configuration error: " + describe(error));
     return;
   }
   log.info(reloaded->changed.empty() ? "reloaded: nothing changed"

@@ -22,7 +22,7 @@
 #include "agent/member/completeness.h"
 #include "agent/member/local_files.h"
 #include "agent/part.h"
-#include "agent/text.h"
+#include "api/text.h"
 #include "runtime/host/persistence.h"
 #include "runtime/net/background_task.h"
 
@@ -128,7 +128,7 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   std::unique_ptr<HostCluster> cluster;
   // Until it is complete, an answer may lack keys and services, and its client would drop healthy servers.
   FirstCopy first_copy;
-  Refusals refusals{[this](const std::string& line) { log.info(printable(line)); }};
+  Refusals refusals{[this](const std::string& line) { log.info(api::printable(line)); }};
   std::vector<Part> parts;
 
   // What later parts need of earlier ones, which own it.

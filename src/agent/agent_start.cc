@@ -22,8 +22,8 @@
 #include "agent/serf/config/snapshot.h"
 #include "agent/serf/config/tags_file.h"
 #include "agent/serf/rpc/api.h"
-#include "agent/text.h"
 #include "agent/version.h"
+#include "api/text.h"
 #include "hearsay/events.h"
 #include "hearsay/readiness.h"
 #include "runtime/host/on_loop.h"
@@ -182,7 +182,7 @@ Result<Part> Agent::Impl::start_services() {
   Part part{made};
   part.reconfigure = [this] {
     services->hide_ids(!config.roles.empty() && !config.http_read_token_file.empty());
-    services->configure(all_services(config), config.critical_machine_checks, config.member_checks_of_files);
+    services->configure(all_services(config), config.critical_machine_checks, config.checks_of_files);
   };
   part.run = [this, configure = part.reconfigure] {
     services->set_address(host->advertised());
@@ -207,7 +207,7 @@ Result<Part> Agent::Impl::start_tokens() {
   for (const std::string& line : tokens->warnings(config.roles)) log.warning(line);
   Part part{made};
   part.figures = [this] {
-    return AccessFigures{tokens->entries().size(), refusals.count(), tokens->fault().has_value()};
+    return AccessFigures{tokens->entries().size(), refusals.count(), tokens->error().has_value()};
   };
   part.limit = [this] { return LimitUse{"tokens", tokens->entries().size(), kTokensMax}; };
   return part;
@@ -217,13 +217,13 @@ Result<Part> Agent::Impl::start_api() {
   about.emplace(AgentSelf{*cluster, live, weakly(&Impl::on_left), weakly(&Impl::reload)});
   about->add_figures = [this](NodeInfo& info) { add_figures(info); };
   about->completeness = completeness();
-  about->started = wall_now();
+  about->started = api::wall_now();
   about->facts = {.version = std::string(version()),
                   .gossip_addr = to_string(host->bound()),
                   .http_socket = config.http_socket,
                   .data_dir = config.data_dir,
                   .label = config.node.label,
-                  .started = time_text(about->started)};
+                  .started = api::time_text(about->started)};
   if (persistence != nullptr) {
     about->has_left_before = persistence->has_left();
     about->when_saved = [this](const auto& done) {

@@ -36,7 +36,7 @@ AgentConfig config_of(const std::string& name, const std::vector<Given>& more = 
                            {"serf.leave_propagate_delay", "--set", std::string("10ms")}};
   flags.insert(flags.end(), more.begin(), more.end());
   auto loaded = load_config({}, flags);
-  EXPECT_TRUE(loaded.faults.empty());
+  EXPECT_TRUE(loaded.errors.empty());
   return loaded.config;
 }
 
@@ -46,7 +46,7 @@ class Running {
   explicit Running(AgentConfig config) : log_(config.log_level, config.log_format) {
     auto started = Agent::start(loop_, std::move(config), log_, [this](int status) { ended_.set_value(status); });
     if (!started) {
-      fault_ = started.error();
+      error_ = started.error();
       return;
     }
     agent_ = std::move(*started);
@@ -64,7 +64,7 @@ class Running {
     agent_.reset();
   }
 
-  const std::optional<Error>& fault() const { return fault_; }
+  const std::optional<Error>& error() const { return error_; }
   std::string gossip() const { return to_string(agent_->gossip()); }
   std::string http() const { return to_string(*agent_->http()); }
   http::Client client() const { return http::Client({"127.0.0.1", agent_->http()->port, {}}); }
@@ -104,7 +104,7 @@ class Running {
   Log log_;
   std::promise<int> ended_;
   std::unique_ptr<Agent> agent_;
-  std::optional<Error> fault_;
+  std::optional<Error> error_;
   std::thread thread_;
 };
 
@@ -170,7 +170,7 @@ TEST_F(AgentTest, with_a_data_directory_it_returns_with_a_higher_incarnation_and
   config.join.clear();
   b = nullptr;
   b = std::make_unique<Running>(config);
-  ASSERT_FALSE(b->fault()) << b->fault()->cause;
+  ASSERT_FALSE(b->error()) << b->error()->cause;
   eventually([&] { return b->statuses().count("a") == 1; });
   EXPECT_GT(b->incarnation(), before);
 }
@@ -204,16 +204,16 @@ TEST_F(AgentTest, after_a_leave_that_is_remembered) {
 TEST_F(AgentTest, it_does_not_start_where_another_runs) {
   Running first(config_of("first", {data_dir()}));
   const Running same_data(config_of("second", {data_dir()}));
-  ASSERT_TRUE(same_data.fault());
-  EXPECT_THAT(same_data.fault()->cause, HasSubstr("in use by another node"));
+  ASSERT_TRUE(same_data.error());
+  EXPECT_THAT(same_data.error()->cause, HasSubstr("in use by another node"));
   const Running same_port(config_of("second", {{"bind", "--bind", first.gossip()}}));
-  ASSERT_TRUE(same_port.fault());
-  EXPECT_THAT(same_port.fault()->cause, HasSubstr(first.gossip()));
-  EXPECT_FALSE(same_port.fault()->cure.empty());
+  ASSERT_TRUE(same_port.error());
+  EXPECT_THAT(same_port.error()->cause, HasSubstr(first.gossip()));
+  EXPECT_FALSE(same_port.error()->cure.empty());
   const Running same_http(config_of("second", {{"http", "--http", first.http()}}));
-  ASSERT_TRUE(same_http.fault());
-  EXPECT_THAT(same_http.fault()->cause, HasSubstr(first.http()));
-  EXPECT_THAT(same_http.fault()->cure, HasSubstr("--http"));
+  ASSERT_TRUE(same_http.error());
+  EXPECT_THAT(same_http.error()->cause, HasSubstr(first.http()));
+  EXPECT_THAT(same_http.error()->cure, HasSubstr("--http"));
 }
 
 TEST_F(AgentTest, a_disk_near_the_end_of_the_32_bits_stops_the_start_and_says_why) {
@@ -227,12 +227,12 @@ TEST_F(AgentTest, a_disk_near_the_end_of_the_32_bits_stops_the_start_and_says_wh
   };
   for (const std::uint32_t worn_out : {kFirstIncarnationMax, UINT32_MAX - 1, UINT32_MAX}) {
     const auto a = start_at(worn_out);
-    ASSERT_TRUE(a->fault()) << worn_out;
-    EXPECT_THAT(a->fault()->cause, HasSubstr(std::to_string(worn_out)));
-    EXPECT_THAT(a->fault()->cure, HasSubstr("new name"));
+    ASSERT_TRUE(a->error()) << worn_out;
+    EXPECT_THAT(a->error()->cause, HasSubstr(std::to_string(worn_out)));
+    EXPECT_THAT(a->error()->cure, HasSubstr("new name"));
   }
   const auto a = start_at(kFirstIncarnationMax - 1);
-  ASSERT_FALSE(a->fault()) << a->fault()->cause;
+  ASSERT_FALSE(a->error()) << a->error()->cause;
   EXPECT_EQ(a->incarnation(), kFirstIncarnationMax);
 }
 

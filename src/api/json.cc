@@ -73,12 +73,12 @@ void read_fields(const json::object& object, const Shape& record, void* place) {
     } else if (shape.kind == Shape::record) {
       read_fields(object, shape, inner);
     } else if (shape.kind == Shape::optional) {
-      if (std::ranges::any_of(shape.item->fields, [&](const Field& one) { return object.contains(one.name); }))
+      if (std::ranges::any_of(shape.item->fields, [&](const Field& known) { return object.contains(known.name); }))
         read_fields(object, *shape.item, shape.add(inner, {}));
     } else {
       const JsonFields known(record);
-      for (const auto& one : object) {
-        if (known.find(one.key()) == nullptr) static_cast<Object*>(inner)->fields[one.key()] = one.value();
+      for (const auto& entry : object) {
+        if (known.find(entry.key()) == nullptr) static_cast<Object*>(inner)->fields[entry.key()] = entry.value();
       }
     }
   }
@@ -122,8 +122,8 @@ std::optional<Error> check_value(const json::value& value, const Shape& given, c
         return error;
     }
   } else if (shape.kind == Shape::map) {
-    for (const auto& one : value.get_object()) {
-      if (auto error = check_value(one.value(), *shape.item, field, path + "." + std::string(one.key())))
+    for (const auto& entry : value.get_object()) {
+      if (auto error = check_value(entry.value(), *shape.item, field, path + "." + std::string(entry.key())))
         return error;
     }
   }
@@ -132,15 +132,15 @@ std::optional<Error> check_value(const json::value& value, const Shape& given, c
 
 std::optional<Error> check_fields(const json::object& object, const Shape& record, const std::string& prefix) {
   const JsonFields fields(record);
-  for (const auto& one : object) {
-    const std::string path = prefix + std::string(one.key());
-    const Field* field = fields.find(one.key());
+  for (const auto& entry : object) {
+    const std::string path = prefix + std::string(entry.key());
+    const Field* field = fields.find(entry.key());
     if (field == nullptr && fields.is_open) continue;
     if (field == nullptr)
-      return unknown_name(base::in_quotes(path) + " in the body is unknown", one.key(), fields.names());
-    if (one.value().is_null() && field->is(kOmitEmpty)) continue;
+      return unknown_name(base::in_quotes(path) + " in the body is unknown", entry.key(), fields.names());
+    if (entry.value().is_null() && field->is(kOmitEmpty)) continue;
     const Shape& shape = field->is(kOmitEmpty) ? field->shape->without_optional() : *field->shape;
-    if (auto error = check_value(one.value(), shape, *field, path)) return error;
+    if (auto error = check_value(entry.value(), shape, *field, path)) return error;
   }
   for (const Field* field : fields.required) {
     if (!object.contains(field->name))
@@ -233,7 +233,8 @@ void read_json(const json::value& value, const Shape& shape, void* place) {
       for (const auto& item : value.get_array()) read_json(item, *shape.item, shape.add(place, {}));
       break;
     case Shape::map:
-      for (const auto& one : value.get_object()) read_json(one.value(), *shape.item, shape.add(place, one.key()));
+      for (const auto& entry : value.get_object())
+        read_json(entry.value(), *shape.item, shape.add(place, entry.key()));
       break;
     case Shape::record:
       read_fields(value.get_object(), shape, place);
@@ -274,7 +275,7 @@ Error wrong_field(std::string cause, const Field& field) {
 
 Error unknown_name(std::string cause, std::string_view name, const std::vector<std::string_view>& known) {
   std::string cure;
-  for (const std::string_view one : known) cure += (cure.empty() ? "this takes: " : ", ") + std::string(one);
+  for (const std::string_view choice : known) cure += (cure.empty() ? "this takes: " : ", ") + std::string(choice);
   if (const auto near = name.empty() ? name : base::closest(name, known); !near.empty())
     cure = "did you mean " + std::string(near) + "?";
   return {Errc::invalid_argument, std::move(cause), known.empty() ? "send none" : cure};

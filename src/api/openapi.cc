@@ -110,9 +110,9 @@ class OpenApiWriter {
     json::array data;
     json::array named;
     for (const StreamEvent& event : events) {
-      const json::value one = schema(*event.data);
-      if (std::find(data.begin(), data.end(), one) == data.end()) data.push_back(one);
-      named.push_back(json::object{{"event", event.name}, {"schema", one}});
+      const json::value event_schema = schema(*event.data);
+      if (std::find(data.begin(), data.end(), event_schema) == data.end()) data.push_back(event_schema);
+      named.push_back(json::object{{"event", event.name}, {"schema", event_schema}});
     }
     return {{"schema", json::object{{"anyOf", data}}}, {"x-events", named}};
   }
@@ -121,10 +121,10 @@ class OpenApiWriter {
     const JsonFields fields(shape);
     json::object out{{"type", "object"}, {"description", shape.help}, {"properties", json::object()}};
     for (const Field* field : fields.all) {
-      json::object one =
+      json::object property =
           schema(field->is(kOmitEmpty) ? field->shape->without_optional() : *field->shape, field->rule);
-      one["description"] = field->help;
-      child(out, "properties")[field->name] = std::move(one);
+      property["description"] = field->help;
+      child(out, "properties")[field->name] = std::move(property);
     }
     json::array required;
     for (const Field* field : fields.required) required.emplace_back(field->name);

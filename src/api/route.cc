@@ -53,8 +53,8 @@ struct BodyParameter {
 constexpr BodyParameter kBodyParameters[] = {
     {"wait", "wait"}, {"timeout", "timeout_ms"}, {"ttl", "ttl_ms"}, {"ttl", "lasts_ms"}};
 
-constexpr const char* kPreconditionFields[] = {"If-Match", "If-None-Match", "If-Unmodified-Since"};
-constexpr std::size_t kIgnoredBytesMax = 200;
+constexpr std::size_t kIgnoredNamesMax = 16;
+constexpr std::size_t kIgnoredNameBytesMax = 64;
 
 class RequestReader {
  public:
@@ -70,20 +70,17 @@ class RequestReader {
     if (auto error = read_parameters()) return error;
     return read_other_places();
   }
-  const std::string& ignored() const { return ignored_; }
+  std::string ignored() const { return list_ignored(ignored_); }
 
  private:
-  void ignore(std::string_view name) {
-    if (ignored_.size() < kIgnoredBytesMax)
-      ignored_ += (ignored_.empty() ? "" : ", ") + http::percent_encode(name.substr(0, 64));
-  }
+  void ignore(std::string_view name) { ignored_.emplace_back(name); }
   std::optional<Error> ignore_if(bool may_ignore, std::string_view name, Error otherwise) {
     if (!may_ignore) return otherwise;
     ignore(name);
     return std::nullopt;
   }
   const RequestField* find(std::string_view name) const {
-    const auto found = std::ranges::find_if(fields_, [&](const auto& one) { return one.field.name == name; });
+    const auto found = std::ranges::find_if(fields_, [&](const auto& entry) { return entry.field.name == name; });
     return found == fields_.end() ? nullptr : &*found;
   }
 
@@ -91,7 +88,9 @@ class RequestReader {
   std::optional<Error> check_preconditions() {
     for (const std::string name : kPreconditionFields) {
       const auto value = from_.field(base::lower_case(name));
-      const auto takes = [&](const auto& one) { return one.field.is(kInHeader) && header_name(one.field) == name; };
+      const auto takes = [&](const auto& entry) {
+        return entry.field.is(kInHeader) && header_name(entry.field) == name;
+      };
       if (!value || std::ranges::any_of(fields_, takes)) continue;
       const bool holds_anyway = name == "If-Match" && value == "*" && !route_.options.may_create;
       const bool is_of_a_cache = is_read_ && name == "If-None-Match";  // browsers and proxies add it
@@ -106,7 +105,7 @@ class RequestReader {
   }
 
   std::optional<Error> check_unused_body() {
-    const auto is_body = [](const RequestField& one) { return one.field.is(kWholeBody); };
+    const auto is_body = [](const RequestField& entry) { return entry.field.is(kWholeBody); };
     if (from_.body.empty() || takes_json_ || std::ranges::any_of(fields_, is_body)) return std::nullopt;
     return ignore_if(!is_strict_ && (is_read_ || !fields_.empty()), "body",
                      {Errc::invalid_argument, from_.path + " takes no body", "send none"});
@@ -164,8 +163,8 @@ class RequestReader {
   }
 
   std::optional<Error> read_body_parameter(const std::string& name, std::string_view text) {
-    const auto row = std::ranges::find_if(kBodyParameters, [&](const BodyParameter& one) {
-      return one.parameter == name && find(one.field) != nullptr;
+    const auto row = std::ranges::find_if(kBodyParameters, [&](const BodyParameter& parameter) {
+      return parameter.parameter == name && find(parameter.field) != nullptr;
     });
     const auto& [field, place] = *find(row->field);
     if (!is_empty(*field.shape, place))
@@ -202,7 +201,7 @@ class RequestReader {
   const bool is_read_ = route_.method == "GET";
   const bool is_strict_ = asks_for_strictness(from_);
   const bool is_lenient_ = route_.options.lenient && !is_strict_;
-  std::string ignored_;
+  std::vector<std::string> ignored_;
 };
 
 // One text for each item. A text stays as it is, even if it is not UTF-8.
@@ -248,6 +247,13 @@ std::string header_name(const Field& field) {
             : name.empty() || name.back() == '-' ? static_cast<char>(letter - 'a' + 'A')
                                                  : letter;
   return name;
+}
+
+std::string list_ignored(const std::vector<std::string>& names) {
+  std::string list;
+  for (std::size_t i = 0; i < std::min(names.size(), kIgnoredNamesMax); ++i)
+    list += (i == 0 ? "" : ", ") + http::percent_encode(names[i].substr(0, kIgnoredNameBytesMax));
+  return names.size() > kIgnoredNamesMax ? list + ", ..." : list;
 }
 
 bool asks_for_strictness(const http::Request& request) {

@@ -18,6 +18,7 @@ inline constexpr std::string_view kIncompleteField = "Hearsay-Incomplete";
 inline constexpr std::string_view kIgnoredField = "Hearsay-Ignored";
 // In the header field Prefer (RFC 7240): refuse such a request instead.
 inline constexpr std::string_view kStrictHandling = "handling=strict";
+inline constexpr const char* kPreconditionFields[] = {"If-Match", "If-None-Match", "If-Unmodified-Since"};
 
 // One kind of server-sent event.
 struct StreamEvent {
@@ -76,6 +77,9 @@ std::vector<RequestField> request_fields(const Shape& shape, void* request);
 // "If-Match"
 std::string header_name(const Field& field);
 
+// The value of kIgnoredField. Clients choose the names, so they are encoded, and their number and length are
+// limited.
+std::string list_ignored(const std::vector<std::string>& names);
 bool asks_for_strictness(const http::Request& request);
 // `request` points to the route's request struct. Each parameter and precondition is read into it, refused, or
 // named in `ignored`: "colour, If-Match". Errors: invalid_argument.

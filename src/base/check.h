@@ -1,11 +1,11 @@
-// CHECK: for faults of this program. Active in every build. No input of a peer can make one fail.
+// CHECK: for bugs of this program. Active in every build. No input of a peer can make one fail.
 #pragma once
 
 namespace hearsay::base {
 
 // A failed CHECK throws this, after one line on stderr (the only place of the core that may write there). Node
 // catches it: the node becomes defunct, a notice says why, and other nodes go on. Nothing else catches it, so a
-// fault outside a node ends the process with a core dump.
+// error outside a node ends the process with a core dump.
 struct CheckFailed {
   const char* expression;
   const char* file;

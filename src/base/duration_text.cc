@@ -84,4 +84,9 @@ std::string duration_text(Duration duration) {
   return out;
 }
 
+std::string decimal_seconds(Duration duration, std::size_t decimals) {
+  const auto ms = duration / std::chrono::milliseconds(1);
+  return std::to_string(ms / 1000) + "." + std::to_string(1000 + ms % 1000).substr(1, decimals);
+}
+
 }  // namespace hearsay::base

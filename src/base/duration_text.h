@@ -14,5 +14,7 @@ namespace hearsay::base {
 std::optional<Duration> parse_duration(std::string_view text);
 // The shortest exact text: "1m30s", "500ms", "0s".
 std::string duration_text(Duration duration);
+// The number of seconds, cut off after 1 to 3 decimals: "1.250". REQUIRES: it is not negative.
+std::string decimal_seconds(Duration duration, std::size_t decimals);
 
 }  // namespace hearsay::base

@@ -105,16 +105,16 @@ class PatternCompiler {
     return make(std::move(node));
   }
   std::size_t repeated(unsigned depth) {
-    const std::size_t one = atom(depth);
+    const std::size_t operand = atom(depth);
     unsigned least = 0;
     unsigned most = kNoLimit;
-    if (failed_ || !repetition(least, most)) return one;
+    if (failed_ || !repetition(least, most)) return operand;
     take("?");  // lazy
     unsigned ignored = 0;
     // Go refuses a**, too. A repeated anchor is rarely meant, so we refuse it.
-    const auto kind = nodes_[one].kind;
+    const auto kind = nodes_[operand].kind;
     if (repetition(ignored, ignored) || kind == Node::Kind::begin || kind == Node::Kind::end) return fail();
-    return make({Node::Kind::repeat, 0, {one}, least, most});
+    return make({Node::Kind::repeat, 0, {operand}, least, most});
   }
   bool repetition(unsigned& least, unsigned& most) {
     if (take("*")) return least = 0, most = kNoLimit, true;

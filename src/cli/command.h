@@ -77,6 +77,8 @@ class Command {
 
   // Call it once. Returns the function to call after the arguments were parsed.
   Run declare(CLI::App& app) const;
+  // The same command as a subcommand of this group.
+  Command in_group(const std::string& group) const;
 
   std::string name;     // "sim cluster" is a command of the group "sim"
   std::string summary;  // its line in --help
@@ -91,13 +93,16 @@ class Command {
 struct Group {
   std::string name;
   std::string summary;
-  // Names of other tools' commands that people may look for in this group, and what to use instead.
-  std::vector<std::string> foreign{};
-  std::string where{};
+};
+
+// The commands for one kind of task.
+struct CommandSection {
+  std::string heading;
+  std::vector<Command> commands;
 };
 
 // In the order of --help.
-std::vector<Command> all_commands();
+std::vector<CommandSection> all_sections();
 std::vector<Group> all_groups();
 
 }  // namespace hearsay::cli

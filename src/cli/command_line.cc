@@ -2,9 +2,11 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cstddef>
 #include <string_view>
 #include <utility>
 
+#include "base/words.h"
 #include "settings/types.h"
 
 namespace hearsay::cli {
@@ -56,20 +58,69 @@ std::string value_for_parser(const Flag& flag, std::string_view value, CommandLi
   return std::string(value);
 }
 
+// The place of the first word from `place` on that is neither an option of this command nor an option's value.
+std::size_t skip_options(const CLI::App& command, const std::vector<std::string_view>& words, std::size_t place) {
+  while (place < words.size()) {
+    if (words[place] == "--") return place + 1;
+    const Flag flag = flag_of(command, words[place]);
+    if (flag.option == nullptr) break;
+    const bool value_follows = !flag.has_value && flag.option->get_items_expected_max() > 0;
+    place += value_follows ? 2 : 1;
+  }
+  return place;
+}
+
+// Turns `state --http ADDR GET n1` into `state get --http ADDR n1`, which is what the parser understands. Only a
+// subcommand knows which of its options take a value, so each is tried in turn.
+void move_subcommand_forward(const CLI::App& program, std::vector<std::string_view>& words) {
+  if (words.empty()) return;
+  const auto groups = program.get_subcommands([&](const CLI::App* sub) { return sub->get_name() == words[0]; });
+  if (groups.empty()) return;
+  for (const CLI::App* command : groups.front()->get_subcommands({})) {
+    const std::string_view name = command->get_name();
+    const std::size_t place = skip_options(*command, words, 1);
+    if (place >= words.size() || base::find_word(words[place], {&name, 1}).empty()) continue;
+    words.erase(words.begin() + static_cast<std::ptrdiff_t>(place));
+    words.insert(words.begin() + 1, name);
+    return;
+  }
+}
+
+// Appends "--", and moves the words at these places behind it. The parser ends a command at a "--" that follows
+// its last declared argument, even if the command takes any number of them.
+void end_options(std::vector<std::string>& words, const std::vector<std::ptrdiff_t>& places) {
+  words.emplace_back("--");
+  std::ptrdiff_t moved = 0;
+  for (const std::ptrdiff_t place : places) {
+    const auto word = words.begin() + (place - moved++);
+    std::rotate(word, word + 1, words.end());
+  }
+}
+
 }  // namespace
 
-CommandLine read_command_line(const CLI::App& program, int count, const char* const* words) {
+bool looks_like_option(std::string_view word) {
+  return word.size() > 1 && word[0] == '-' && (word[1] < '0' || word[1] > '9');
+}
+
+CommandLine read_command_line(const CLI::App& program, int count, const char* const* arguments) {
+  std::vector<std::string_view> words(arguments + std::min(count, 1), arguments + count);
+  move_subcommand_forward(program, words);
   CommandLine line{{}, {}, &program};
-  for (int i = 1; i < count; ++i) {
+  std::vector<std::ptrdiff_t> list_places;  // in line.words, of the arguments of a command that takes any number
+  for (std::size_t i = 0; i < words.size(); ++i) {
     const std::string_view word = words[i];
     if (word == "--") {  // no options after this
-      line.words.insert(line.words.end(), words + i, words + count);
+      end_options(line.words, list_places);
+      line.words.insert(line.words.end(), words.begin() + static_cast<std::ptrdiff_t>(i + 1), words.end());
       return line;
     }
     const Flag flag = flag_of(*line.command, word);
     if (flag.option == nullptr) {
       const auto inner =
           line.command->get_subcommands([&](const CLI::App* sub) { return sub->get_name() == word; });
+      if (line.command->get_allow_extras() && !looks_like_option(word))
+        list_places.push_back(std::ssize(line.words));
       if (!inner.empty()) line.command = inner.front();
       line.words.emplace_back(word);
       continue;
@@ -77,22 +128,22 @@ CommandLine read_command_line(const CLI::App& program, int count, const char* co
     const bool takes_value = flag.option->get_items_expected_max() > 0;
     if (!takes_value || (flag.has_value && !flag.value.empty())) {
       if (flag.has_value && flag.value.empty()) {
-        line.fault = flag.name + "= is neither true nor false" + kUnset;
+        line.error = flag.name + "= is neither true nor false" + kUnset;
         return line;
       }
       line.words.push_back(flag.name + (flag.has_value ? "=" + value_for_parser(flag, flag.value, line) : ""));
       continue;
     }
-    const std::string_view value = flag.has_value  ? flag.value
-                                   : i + 1 < count ? words[++i]
-                                                   : std::string_view("--");
+    const std::string_view value = flag.has_value         ? flag.value
+                                   : i + 1 < words.size() ? words[++i]
+                                                          : std::string_view("--");
     if (!flag.has_value && (value == "--" || flag_of(*line.command, value).option != nullptr)) {
-      line.fault =
+      line.error =
           flag.name + " has no value" + (value == "--" ? "" : ": " + std::string(value) + " comes next") + kUnset;
       return line;
     }
     if (value.empty() && !may_be_empty(*flag.option)) {
-      line.fault = flag.name + " is empty" + kUnset;
+      line.error = flag.name + " is empty" + kUnset;
       return line;
     }
     line.words.insert(line.words.end(), {flag.name, value_for_parser(flag, value, line)});

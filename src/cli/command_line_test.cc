@@ -53,7 +53,7 @@ TEST(CommandLine, words_count_whatever_their_case) {
   EXPECT_EQ(say({"agent", "--check", "--profile", "LAN", "--log-format", "JSON"}).status, kDone);
   EXPECT_THAT(say({"keygen", "--format", "JSON"}).out, HasSubstr("{"));
   EXPECT_EQ(say({"completion", "Bash"}).status, kDone);
-  refused({"completion", "bahs"}, "\"bahs\" is not one of bash, zsh and fish; did you mean bash?");
+  refused({"completion", "bahs"}, R"("bahs" is not one of "bash", "zsh", "fish"; did you mean "bash"?)");
 }
 
 TEST(CommandLine, flags_of_serf_and_consul_are_led_to_ours) {
@@ -88,6 +88,20 @@ TEST(CommandLine, commands_of_serf_and_consul_are_led_to_ours) {
     refused({word, "-x", "y"}, here);
   }
   EXPECT_THAT(say({"membres"}).err, AllOf(HasSubstr("did you mean members?"), Not(HasSubstr("hearsay kv"))));
+}
+
+TEST(CommandLine, a_guessed_command_is_led_to_the_real_one) {
+  refused({"kv", "set", "a", "b"}, "did you mean put?");
+  refused({"token", "rm", "a"}, "did you mean revoke?");
+  refused({"rollout", "cancel"}, "did you mean abort?");
+  refused({"rollout", "undo"}, "deploy the earlier checkout");
+  refused({"rollout", "history"}, "hearsay rollout status");
+  refused({"restore", "file"}, "did you mean `hearsay snapshot restore`?");
+  refused({"services", "register", "web.json"}, "did you mean `hearsay service register`?");
+  refused({"members", "list"}, "`hearsay members` lists");
+  refused({"keys", "get", "a"}, "`hearsay kv` is the key-value store");
+  refused({"apply", "-f", "x"}, "hearsay kv deploy");
+  refused({"state", "--format", "json"}, "name one of its commands before --format");
 }
 
 TEST(CommandLine, a_number_with_leading_zeros_is_decimal) {

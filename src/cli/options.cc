@@ -2,14 +2,11 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 #include <utility>
 #include <vector>
 
-#include "agent/text.h"
-#include "base/listed.h"
-#include "base/words.h"
+#include "cli/command_line.h"
 #include "settings/types.h"
 
 namespace hearsay::cli {
@@ -59,14 +56,24 @@ CLI::Option* add_words(CLI::App& app, const char* name, std::vector<std::string>
   app.allow_extras();
   app.callback([&app, &options] {
     const auto rest = app.remaining();
-    const bool flags = std::ranges::any_of(rest, [](const std::string& word) { return word.starts_with("-"); });
-    if (flags) throw CLI::ExtrasError(app.get_name(), rest);
-    options.insert(options.end(), rest.begin(), rest.end());
+    bool are_options_over = false;
+    for (const std::string& word : rest) {
+      if (!are_options_over && word == "--") {
+        are_options_over = true;
+        continue;
+      }
+      if (looks_like_option(word) && !are_options_over) throw CLI::ExtrasError(app.get_name(), rest);
+      options.push_back(word);
+    }
   });
   return app
       .add_option_function<std::string>(
           name, [&options](const std::string& word) { options.push_back(word); }, help)
       ->type_name("");
+}
+
+void hide_options(CLI::App& app, std::initializer_list<const char*> names) {
+  for (const char* name : names) app.get_option(name)->group("");
 }
 
 void repeatable(CLI::Option* option, const char* type) {
@@ -76,14 +83,10 @@ void repeatable(CLI::Option* option, const char* type) {
 CLI::Option* one_of(CLI::Option* option, std::vector<std::string_view> words) {
   return option->transform(CLI::Validator(
       [words = std::move(words)](std::string& text) {
-        const std::string_view meant = base::find_word(text, words);
-        if (!meant.empty()) {
-          text = meant;
-          return std::string();
-        }
-        const std::string_view near = agent::closest(text, words);
-        return "\"" + text + "\" is not one of " + base::in_words(words) +
-               (near.empty() ? "" : "; did you mean " + std::string(near) + "?");
+        std::size_t index = 0;
+        if (const auto error = settings::read_choice(text, words, index)) return error->cause + "; " + error->cure;
+        text = words[index];
+        return std::string();
       },
       ""));
 }
@@ -91,11 +94,7 @@ CLI::Option* one_of(CLI::Option* option, std::vector<std::string_view> words) {
 CLI::Option* count_from(CLI::Option* option, std::uint64_t least, const char* type) {
   const auto read = [least](std::string& text) {
     std::uint64_t number = 0;
-    // Releases have accepted hexadecimal numbers.
-    const char* const end = text.data() + text.size();
-    const bool is_hex = text.starts_with("0x") && std::from_chars(text.data() + 2, end, number, 16) ==
-                                                      std::from_chars_result{end, std::errc()};
-    if ((!is_hex && settings::read_number(text, number)) || number < least)
+    if (settings::read_number(text, number) || number < least)
       return "\"" + text + "\" is not a whole number from " + std::to_string(least) + " on";
     text = std::to_string(number);
     return std::string();

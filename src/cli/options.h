@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,6 +38,8 @@ void add_client_options(CLI::App& app, ClientOptions& options);
 // Adds an argument that can be repeated, and keeps each one whole. CLI11 itself would split arguments such as [::1]
 // or [1,2]. Only once per command, as its last argument. Sets the callback of `app`.
 CLI::Option* add_words(CLI::App& app, const char* name, std::vector<std::string>& options, const char* help);
+// Leaves these options out of the help, the manual and the completions. They are still accepted.
+void hide_options(CLI::App& app, std::initializer_list<const char*> names);
 // Allows an option several times, each time with one value.
 void repeatable(CLI::Option* option, const char* type);
 // Accepts only these words, in upper or lower case.

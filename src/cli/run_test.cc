@@ -9,7 +9,6 @@
 #include <fstream>
 #include <thread>
 
-#include "agent/text.h"
 #include "base/base64.h"
 #include "http/json.h"
 #include "http/server.h"
@@ -42,7 +41,9 @@ class CliTest : public testing::Test {
     server_ = std::make_unique<http::Server>(loop_, http::ServerOptions{},
                                              [this](const http::Request& request, auto exchange) {
                                                asked_ = request.method + " " + request.target + " " + request.body;
-                                               exchange->respond(answer_);
+                                               http::Response answer = answer_;
+                                               if (request.method == "OPTIONS" && knows_path_) answer.status = 405;
+                                               exchange->respond(answer);
                                              });
     address_ = to_string(server_->listen(parse_address("127.0.0.1:0", 0).value()).value());
     thread_ = std::thread([this] { loop_.run(); });
@@ -64,6 +65,7 @@ class CliTest : public testing::Test {
   asio::executor_work_guard<asio::io_context::executor_type> work_ = asio::make_work_guard(loop_);
   std::unique_ptr<http::Server> server_;
   http::Response answer_;
+  bool knows_path_ = true;
   std::string asked_;
   std::string address_;
   std::thread thread_;
@@ -119,7 +121,7 @@ TEST_F(CliTest, tags_are_shown_and_changed) {
   EXPECT_THAT(wrong.err, HasSubstr("KEY=VALUE"));
 }
 
-TEST_F(CliTest, reload_tells_what_changed_what_waits_and_every_fault_on_a_line) {
+TEST_F(CliTest, reload_tells_what_changed_what_waits_and_every_error_on_a_line) {
   will_answer(200, R"({"changed":["tags","log_level"],"needs_restart":["bind"],"warnings":[]})");
   EXPECT_EQ(ask({"reload"}).out, "changed: tags, log_level\nthese changes need a restart: bind\n");
   EXPECT_EQ(asked_, "POST /v1/reload ");
@@ -292,6 +294,13 @@ TEST_F(CliTest, why_of_nobody_fails_and_says_so) {
   EXPECT_EQ(say({"why"}).status, 2);
 }
 
+TEST_F(CliTest, an_older_agent_is_recognised_whatever_its_error_says) {
+  will_answer(404, R"({"error":{"code":"not_found","cause":"any words","cure":"look"}})");
+  EXPECT_THAT(ask({"why", "n9"}).err, Not(HasSubstr("older")));
+  knows_path_ = false;
+  EXPECT_THAT(ask({"why", "n9"}).err, HasSubstr("the agent is older than this command"));
+}
+
 TEST_F(CliTest, filters_are_the_agents_work) {
   will_answer(200, R"({"members":[]})");
   EXPECT_EQ(ask({"members", "--status", "alive,failed", "--name", "web*", "--tag", "role=a b"}).status, 0);
@@ -444,9 +453,9 @@ TEST(Cli, a_generation_that_nobody_believes_is_repaired_in_the_data_directory) {
 }
 
 TEST(Cli, keygen_makes_different_keys_of_the_wanted_length) {
-  const auto one = say({"keygen"}).out;
-  EXPECT_NE(one, say({"keygen"}).out);
-  EXPECT_EQ(base::from_base64(one.substr(0, one.size() - 1))->size(), 32u);
+  const auto first = say({"keygen"}).out;
+  EXPECT_NE(first, say({"keygen"}).out);
+  EXPECT_EQ(base::from_base64(first.substr(0, first.size() - 1))->size(), 32u);
   const auto small = say({"keygen", "--bytes", "16"}).out;
   EXPECT_EQ(base::from_base64(small.substr(0, small.size() - 1))->size(), 16u);
 }
@@ -471,7 +480,7 @@ constexpr const char* kKeyReport = R"({"action":"list","asked":3,"done":2,"faile
          {"key":"EBESExQVFhcYGRobHB0eHw==","held_by":2,"encrypts_for":2,"holders":["a","b"],"lacking":[]}],
  "error":{"code":"timed_out","cause":"1 of 3 members did not answer: c","cure":"see whether they are reachable"}})";
 
-TEST_F(CliTest, what_was_signed_before_is_no_fault_of_an_import) {
+TEST_F(CliTest, what_was_signed_before_is_no_error_of_an_import) {
   const std::string path = testing::TempDir() + "backup_" + std::to_string(::getpid());
   std::ofstream(path) << R"({"key":"a","value":"1"}
 {"key":"b","value":"2"}
@@ -557,7 +566,7 @@ TEST(SimCluster, a_knob_shows_its_effect) {
   EXPECT_LT(detected("swim.suspicion_mult=2"), detected("swim.suspicion_mult=8"));
 }
 
-TEST(SimCluster, impossible_plans_are_refused_with_all_their_faults) {
+TEST(SimCluster, impossible_plans_are_refused_with_all_their_errors) {
   const Said said =
       say({"sim", "cluster", "--nodes", "8", "--crash", "8@5s", "--pause", "3@5s", "--loss", "1.5", "--for", "9"});
   EXPECT_EQ(said.status, kUsage);

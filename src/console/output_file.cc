@@ -15,14 +15,14 @@
 namespace hearsay::console {
 
 namespace {
-Error io_fault(const std::string& path, const std::string& cause, const std::string& cure) {
+Error io_error(const std::string& path, const std::string& cause, const std::string& cure) {
   return {Errc::io, "cannot write " + path + ": " + cause, cure};
 }
 
-bool is_same(const std::string& one, const std::string& other) {
+bool is_same(const std::string& first, const std::string& second) {
   std::error_code ignored;
-  if (std::filesystem::equivalent(one, other, ignored)) return true;
-  return std::filesystem::weakly_canonical(one, ignored) == std::filesystem::weakly_canonical(other, ignored);
+  if (std::filesystem::equivalent(first, second, ignored)) return true;
+  return std::filesystem::weakly_canonical(first, ignored) == std::filesystem::weakly_canonical(second, ignored);
 }
 }  // namespace
 
@@ -45,10 +45,10 @@ Result<void> check_apart(const std::vector<NamedFile>& read, const std::vector<N
 
 Result<OutputFile> OutputFile::create(const std::string& path) {
   struct stat there {};
-  if (path.empty()) return Failure(io_fault("\"\"", "the name is empty", "name a file"));
+  if (path.empty()) return Failure(io_error("\"\"", "the name is empty", "name a file"));
   const bool is_there = ::stat(path.c_str(), &there) == 0;
   if (is_there && !S_ISREG(there.st_mode)) {
-    return Failure(io_fault(path, S_ISDIR(there.st_mode) ? "it is a directory" : "it is not a file",
+    return Failure(io_error(path, S_ISDIR(there.st_mode) ? "it is a directory" : "it is not a file",
                             "name a file that may be replaced, or one that is not there yet"));
   }
   std::string temporary = path + ".XXXXXX";
@@ -56,7 +56,7 @@ Result<OutputFile> OutputFile::create(const std::string& path) {
   if (fd < 0) {
     const int error = errno;
     return Failure(
-        io_fault(path, std::system_category().message(error),
+        io_error(path, std::system_category().message(error),
                  error == ENOENT ? "make its directory first" : "choose a place where this user may write"));
   }
   const mode_t mask = ::umask(0);
@@ -76,7 +76,7 @@ OutputFile::~OutputFile() {
 }
 
 Result<void> OutputFile::commit(std::string_view text) {
-  const auto failed = [&] { return disk::io_fault("cannot write " + path_, errno, "file"); };
+  const auto failed = [&] { return disk::io_error("cannot write " + path_, errno, "file"); };
   if (!disk::write_all(fd_, text)) return failed();
   if (!disk::move_over(temporary_, path_)) return failed();
   ::close(std::exchange(fd_, -1));

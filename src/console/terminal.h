@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/text.h"
+#include "api/text.h"
 
 namespace hearsay::console {
 
@@ -27,7 +27,7 @@ struct Terminal {
 // is not set.
 Terminal standard_terminal();
 
-using agent::printable;
+using api::printable;
 // The width of a printable text in columns, one per code point.
 std::size_t columns_of(std::string_view text);
 

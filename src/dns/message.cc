@@ -86,24 +86,24 @@ std::optional<Question> read_question(ByteView message) {
   question.recursion_desired = (*flags & kRecursionDesired) != 0;
   question.checking_disabled = (*flags & kCheckingDisabled) != 0;
   if (question.opcode != 0) {
-    question.fault = Code::not_implemented;
+    question.error = Code::not_implemented;
     return question;
   }
   const auto name = *questions == 1 ? read_name(in) : std::nullopt;
   const auto type = in.u16();
   const auto record_class = in.u16();
   if (!name || !record_class) {
-    question.fault = Code::format_error;
+    question.error = Code::format_error;
     return question;
   }
   question.as_asked = *name;
   question.name = base::lower_case(*name);  // lengths are below 64, so they are no letters
   question.type = static_cast<Type>(*type);
   question.record_class = *record_class;
-  question.fault = read_records(in, std::size_t{*answers} + *authorities + *additionals, question);
-  if (question.fault != Code::no_error) return question;
-  if (*record_class != kInternet && *record_class != kAnyClass) question.fault = Code::refused;
-  if (question.type == Type::axfr || question.type == Type::ixfr) question.fault = Code::not_implemented;
+  question.error = read_records(in, std::size_t{*answers} + *authorities + *additionals, question);
+  if (question.error != Code::no_error) return question;
+  if (*record_class != kInternet && *record_class != kAnyClass) question.error = Code::refused;
+  if (question.type == Type::axfr || question.type == Type::ixfr) question.error = Code::not_implemented;
   return question;
 }
 
@@ -207,8 +207,8 @@ std::optional<Outcome> respond(ByteView message, const Client& client, const Han
         question->edns ? std::min<std::size_t>(question->edns->bytes_max, kDatagramBytesMax) : kPlainBytesMax;
   }
   Answer answer(*question, bytes_max, out);
-  if (question->fault != Code::no_error) {
-    answer.set_code(question->fault);
+  if (question->error != Code::no_error) {
+    answer.set_code(question->error);
   } else {
     handler(*question, answer);
   }

@@ -64,7 +64,7 @@ struct Question {
   };
   std::optional<Edns> edns{};
   Address client{};             // who asks, over UDP
-  Code fault = Code::no_error;  // the answer, if something is wrong with the question itself
+  Code error = Code::no_error;  // the answer, if something is wrong with the question itself
   bool may_wait = false;        // see Answer::postpone
 };
 
@@ -142,7 +142,7 @@ struct Outcome {
   bool truncated = false;
   Wait wait{};  // not null: the answer is postponed
 };
-// Answers a message, also if it has faults. None: there is no answer to it.
+// Answers a message, also if it has errors. None: there is no answer to it.
 std::optional<Outcome> respond(ByteView message, const Client& client, const Handler& handler, Bytes& out);
 
 }  // namespace hearsay::dns

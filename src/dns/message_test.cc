@@ -24,7 +24,7 @@ Code code_for(const Bytes& message) { return answer_to(message).code; }
 TEST(DnsMessageTest, a_question_is_read_with_its_edns) {
   const auto question = read_question(make_question("Web.Service.Consul", Type::srv, 1400));
   ASSERT_TRUE(question);
-  EXPECT_EQ(question->fault, Code::no_error);
+  EXPECT_EQ(question->error, Code::no_error);
   EXPECT_EQ(question->id, kTestId);
   EXPECT_EQ(describe_name(question->name), "web.service.consul.");
   EXPECT_EQ(describe_name(question->as_asked), "Web.Service.Consul.");
@@ -48,7 +48,7 @@ TEST(DnsMessageTest, a_question_that_ends_early_is_a_format_error) {
   for (std::size_t bytes = 0; bytes < whole.size(); ++bytes) {
     const auto question = read_question(ByteView(whole).first(bytes));
     ASSERT_EQ(question.has_value(), bytes >= 12) << bytes;
-    EXPECT_EQ(question ? question->fault : Code::format_error, Code::format_error) << bytes;
+    EXPECT_EQ(question ? question->error : Code::format_error, Code::format_error) << bytes;
   }
 }
 

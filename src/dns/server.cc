@@ -36,7 +36,7 @@ struct Server::State final : net::DatagramHandler, Connection::Owner {
     udp->send(to, from, datagram);
   }
   // The client has gone, or asks again.
-  void on_send_failed(const Address& /*from*/, const Address& /*to*/, NetFault /*fault*/) override {}
+  void on_send_failed(const Address& /*from*/, const Address& /*to*/, NetFault /*error*/) override {}
 
   void on_client(Connection::Socket socket, const Address& /*peer*/) {
     if (connections.size() >= options.connections_max) {

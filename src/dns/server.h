@@ -32,7 +32,7 @@ struct ServerCounters {
   std::uint64_t streamed = 0;   // questions over TCP
   std::uint64_t unknown = 0;    // answers that there is no such name
   std::uint64_t refused = 0;    // questions about other domains, and of kinds that are not supported
-  std::uint64_t malformed = 0;  // questions with faults, and messages that are none
+  std::uint64_t malformed = 0;  // questions with errors, and messages that are none
   std::uint64_t truncated = 0;  // answers that did not fit
   std::uint64_t unsent = 0;     // answers that the system refused to send
   std::uint64_t connections = 0;

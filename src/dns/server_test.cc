@@ -81,8 +81,8 @@ TEST_F(DnsServerTest, questions_sent_at_once_are_answered_in_order) {
   Bytes all;
   constexpr int kQuestions = 500;
   for (int i = 0; i < kQuestions; ++i) {
-    const Bytes one = TestClient::framed(make_question("n" + std::to_string(i) + ".consul", Type::a));
-    all.insert(all.end(), one.begin(), one.end());
+    const Bytes question = TestClient::framed(make_question("n" + std::to_string(i) + ".consul", Type::a));
+    all.insert(all.end(), question.begin(), question.end());
   }
   stream.send_raw(all);
   for (int i = 0; i < kQuestions; ++i) {

@@ -20,10 +20,10 @@ WallTime wall_time_of(const ASN1_TIME* time) {
 
 }  // namespace
 
-Result<Certificate> Certificate::read(const std::string& cert_file, const std::string& key_file) {
+Result<Certificate, CertificateError> Certificate::read(const std::string& cert_file, const std::string& key_file) {
   auto made = make_tls_context(TLS_server_method());
-  if (!made) return Failure(made.error());
-  if (auto used = use_certificate(**made, "tls_", cert_file, key_file); !used) return Failure(used.error());
+  if (!made) return Failure(CertificateError{made.error()});
+  if (auto used = use_certificate(**made, cert_file, key_file); !used) return Failure(used.error());
   // Clients resume sessions with tickets, which take no memory here.
   SSL_CTX_set_session_cache_mode(made->get(), SSL_SESS_CACHE_OFF);
   return Certificate(*std::move(made));

@@ -13,10 +13,15 @@ struct ssl_ctx_st;
 
 namespace hearsay::http {
 
+struct CertificateError {
+  Error error;
+  bool is_about_key = false;  // otherwise about the file of the certificate
+};
+
 class Certificate {
  public:
-  // Errors: invalid_config. The cause begins with "tls_cert_file: " or "tls_key_file: ".
-  static Result<Certificate> read(const std::string& cert_file, const std::string& key_file);
+  // Errors: invalid_config.
+  static Result<Certificate, CertificateError> read(const std::string& cert_file, const std::string& key_file);
 
   bool is_for(std::string_view host_name) const;
   // The earliest end of all certificates in the chain.

@@ -1,5 +1,7 @@
 #include "http/connection.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <utility>
@@ -12,15 +14,6 @@ namespace hearsay::http {
 namespace asio = boost::asio;
 
 namespace {
-
-std::string hex(std::size_t value) {
-  std::string out;
-  do {
-    out.insert(out.begin(), "0123456789abcdef"[value & 15]);
-    value >>= 4;
-  } while (value != 0);
-  return out;
-}
 
 std::string event_text(std::string_view event, std::string_view data) {
   std::string text;
@@ -223,7 +216,7 @@ void Connection::take_request() {
   // Otherwise both sides would wait for more.
   if (fresh && begins_tls(input_))
     return refuse({400, "bad_request", "this port does not speak TLS", "write http:// before its address"});
-  if (const auto fault = parser_.put(input_)) return refuse(*fault);
+  if (const auto error = parser_.put(input_)) return refuse(*error);
   if (!parser_.done()) {
     if (fresh && parser_.started()) arm(server_->options.request_timeout);
     // Each of these holds its body so far, so there must not be thousands.
@@ -279,11 +272,11 @@ void Connection::ask_for_body() {
   });
 }
 
-void Connection::refuse(const ParseFault& fault) {
+void Connection::refuse(const ParseError& error) {
   ++server_->counters.requests_refused;
   answer_options_.keep_alive = false;
   enter(Mode::handling);
-  respond(error_response(fault.status, fault.code, fault.cause, fault.cure));
+  respond(error_response(error.status, error.code, error.cause, error.cure));
 }
 
 bool Connection::watch_client(std::function<void()> gone) {
@@ -509,7 +502,7 @@ void Connection::send_event(std::string_view event, std::string_view data, std::
 }
 
 void Connection::append_event(std::string_view text) {
-  if (answer_options_.chunked) events_ += hex(text.size()) + "\r\n";
+  if (answer_options_.chunked) events_ += fmt::format("{:x}\r\n", text.size());
   events_ += text;
   if (answer_options_.chunked) events_ += "\r\n";
   count_unread();

@@ -137,7 +137,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void take_request();
   // Answers "Expect: 100-continue".
   void ask_for_body();
-  void refuse(const ParseFault& fault);
+  void refuse(const ParseError& error);
   std::size_t larger_body(const Request& head);
   // Answers in place of the handler, for which the client is gone.
   void interrupt(Response refusal);

@@ -1,6 +1,5 @@
 #include "http/json.h"
 
-#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
 namespace hearsay::http {
@@ -10,10 +9,6 @@ Result<boost::json::value> parse_body(std::string_view body) {
   if (!parsed) return fail(Errc::invalid_argument, "the body is " + parsed.error().cause);
   if (!parsed->is_object()) return fail(Errc::invalid_argument, "the body is not a JSON object");
   return parsed;
-}
-
-Response ok_json(const boost::json::value& value) {
-  return {200, "application/json", boost::json::serialize(value) + "\n", {}};
 }
 
 }  // namespace hearsay::http

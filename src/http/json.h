@@ -18,7 +18,4 @@ using disk::pretty;
 // the cure.
 Result<boost::json::value> parse_body(std::string_view body);
 
-// Status 200 with this value as its body, on one line.
-Response ok_json(const boost::json::value& value);
-
 }  // namespace hearsay::http

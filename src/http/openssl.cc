@@ -42,27 +42,28 @@ Result<TlsContext> make_tls_context(const SSL_METHOD* method) {
   return context;
 }
 
-Failure<Error> wrong_file(const std::string& key, const std::string& path, bool wants_key) {
+Error wrong_file(const std::string& path, bool wants_key) {
   const std::string what = wants_key ? "private key" : "certificate";
   const std::string words = last_words();
   // If the file cannot be read, the system's error says more.
   const auto text = disk::read_file(path);
-  if (!text) return fail(Errc::invalid_config, key + ": " + text.error().cause, text.error().cure);
-  return fail(Errc::invalid_config, key + ": " + path + " holds no " + what + " that can be used: " + words,
-              cure_for_pem(*text, wants_key));
+  if (!text) return {Errc::invalid_config, text.error().cause, text.error().cure};
+  return {Errc::invalid_config, path + " holds no " + what + " that can be used: " + words,
+          cure_for_pem(*text, wants_key)};
 }
 
-Result<void> use_certificate(SSL_CTX& context, const std::string& prefix, const std::string& cert_file,
-                             const std::string& key_file) {
+Result<void, CertificateError> use_certificate(SSL_CTX& context, const std::string& cert_file,
+                                               const std::string& key_file) {
   if (SSL_CTX_use_certificate_chain_file(&context, cert_file.c_str()) != 1)
-    return wrong_file(prefix + "cert_file", cert_file, false);
+    return Failure(CertificateError{wrong_file(cert_file, false)});
   const bool is_read = SSL_CTX_use_PrivateKey_file(&context, key_file.c_str(), SSL_FILETYPE_PEM) == 1;
   if (!is_read && ERR_GET_REASON(ERR_peek_last_error()) != X509_R_KEY_VALUES_MISMATCH)
-    return wrong_file(prefix + "key_file", key_file, true);
+    return Failure(CertificateError{.error = wrong_file(key_file, true), .is_about_key = true});
   // OpenSSL reads a key of another algorithm without an error.
   if (is_read && SSL_CTX_check_private_key(&context) == 1) return {};
-  return fail(Errc::invalid_config, prefix + "key_file: " + key_file + " is not the key of " + cert_file,
-              "give the two that belong together; in a chain, the own certificate comes first");
+  const Error mismatch{Errc::invalid_config, key_file + " is not the key of " + cert_file,
+                       "give the two that belong together; in a chain, the own certificate comes first"};
+  return Failure(CertificateError{.error = mismatch, .is_about_key = true});
 }
 
 }  // namespace hearsay::http

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "hearsay/result.h"
+#include "http/certificate.h"
 
 namespace hearsay::http {
 
@@ -25,11 +26,11 @@ std::string last_words();
 // For TLS 1.2 and later.
 Result<TlsContext> make_tls_context(const SSL_METHOD* method);
 
-// Why OpenSSL has just failed to read a certificate, or a private key, from the file of the setting `key`.
-Failure<Error> wrong_file(const std::string& key, const std::string& path, bool wants_key);
+// Why OpenSSL has just failed to read a certificate, or a private key, from this file.
+Error wrong_file(const std::string& path, bool wants_key);
 
-// Reads our certificate and its key. Errors name the settings `prefix` + "cert_file" and `prefix` + "key_file".
-Result<void> use_certificate(SSL_CTX& context, const std::string& prefix, const std::string& cert_file,
-                             const std::string& key_file);
+// Reads our certificate and its key.
+Result<void, CertificateError> use_certificate(SSL_CTX& context, const std::string& cert_file,
+                                               const std::string& key_file);
 
 }  // namespace hearsay::http

@@ -38,7 +38,7 @@ bool has_folded_line(std::string_view input) {
   return head.find("\r\n ") != std::string_view::npos || head.find("\r\n\t") != std::string_view::npos;
 }
 
-ParseFault fault_of(const boost::system::error_code& error, const ParserLimits& limits) {
+ParseError to_parse_error(const boost::system::error_code& error, const ParserLimits& limits) {
   if (error == beast::error::header_limit) {
     return {431, "header_too_large",
             "the request's header is over " + std::to_string(limits.header_bytes_max) + " bytes",
@@ -63,7 +63,7 @@ struct RequestParser::Impl {
   }
   Request head() const;
   // Stores the fields, and checks what Beast does not check.
-  std::optional<ParseFault> take_head();
+  std::optional<ParseError> take_head();
   void take_target();
 
   ParserLimits limits;  // of this request
@@ -79,24 +79,24 @@ RequestParser::RequestParser(const ParserLimits& limits, LargerBody larger_body)
 
 RequestParser::~RequestParser() = default;
 
-std::optional<ParseFault> RequestParser::Impl::take_head() {
+std::optional<ParseError> RequestParser::Impl::take_head() {
   // Beast assumes that a request with an unknown transfer coding has no body. A proxy in front of us may read it
   // differently.
   const auto& head = parser.get();
   const auto codings = head.equal_range(beast::field::transfer_encoding);
   if (codings.first != codings.second) {
     if (head.version() == 10) {
-      return ParseFault{400, "bad_request", "HTTP/1.0 has no Transfer-Encoding", "speak HTTP/1.1"};
+      return ParseError{400, "bad_request", "HTTP/1.0 has no Transfer-Encoding", "speak HTTP/1.1"};
     }
     if (std::next(codings.first) != codings.second ||
         base::lower_case(as_string(codings.first->value())) != "chunked") {
-      return ParseFault{501, "unknown_coding", "the only transfer coding known here is chunked",
+      return ParseError{501, "unknown_coding", "the only transfer coding known here is chunked",
                         "send the body chunked or with a Content-Length"};
     }
   }
   if (const auto expected = as_string(head[beast::field::expect]);
       !expected.empty() && base::lower_case(expected) != "100-continue") {
-    return ParseFault{417, "expectation_failed", "this server fulfils no such expectation",
+    return ParseError{417, "expectation_failed", "this server fulfils no such expectation",
                       "send the request without an Expect field"};
   }
   for (const auto& field : head)
@@ -135,29 +135,29 @@ Request RequestParser::Impl::head() const {
   return request;
 }
 
-std::optional<ParseFault> RequestParser::put(std::string& input) {
+std::optional<ParseError> RequestParser::put(std::string& input) {
   if (!input.empty()) impl_->started = true;
   auto& parser = impl_->parser;
   if (!parser.is_header_done()) {
     if (has_folded_line(input)) {
-      return ParseFault{400, "bad_request", "a header field is folded over several lines", "write it in one line"};
+      return ParseError{400, "bad_request", "a header field is folded over several lines", "write it in one line"};
     }
-    if (const auto error = feed(parser, input)) return fault_of(error, limits_);
+    if (const auto error = feed(parser, input)) return to_parse_error(error, limits_);
     if (parser.is_header_done()) {
-      if (auto fault = impl_->take_head()) return fault;
+      if (auto error = impl_->take_head()) return error;
       const std::uint64_t bytes = parser.content_length().value_or(0);
       std::size_t& most = impl_->limits.body_bytes_max;
       if ((parser.chunked() || bytes > most) && larger_body_) most = std::max(most, larger_body_(impl_->head()));
-      if (bytes > most) return fault_of(beast::error::body_limit, impl_->limits);
+      if (bytes > most) return to_parse_error(beast::error::body_limit, impl_->limits);
       parser.body_limit(most);  // for chunked bodies
     }
   }
   if (parser.is_header_done()) {
-    if (const auto error = feed(parser, input)) return fault_of(error, impl_->limits);
+    if (const auto error = feed(parser, input)) return to_parse_error(error, impl_->limits);
   }
   // Beast leaves incomplete heads and chunk headers in `input`, so their size is limited here.
   if (!parser.is_done() && input.size() > limits_.header_bytes_max) {
-    return fault_of(beast::error::header_limit, limits_);
+    return to_parse_error(beast::error::header_limit, limits_);
   }
   return std::nullopt;
 }

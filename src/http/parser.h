@@ -26,7 +26,7 @@ struct ParserLimits {
 };
 
 // Why a request is refused. The connection is closed after the answer.
-struct ParseFault {
+struct ParseError {
   unsigned status = 400;
   std::string code;
   std::string cause;
@@ -44,8 +44,8 @@ class RequestParser {
   RequestParser& operator=(const RequestParser&) = delete;
 
   // Consumes bytes from the front of `input`, until the request is complete or more bytes are needed. Returns a
-  // fault if the request is refused.
-  std::optional<ParseFault> put(std::string& input);
+  // error if the request is refused.
+  std::optional<ParseError> put(std::string& input);
   bool done() const;
   // True after the first byte of a request.
   bool started() const;

@@ -9,14 +9,14 @@ namespace {
 
 struct Outcome {
   bool done = false;
-  std::optional<ParseFault> fault;
+  std::optional<ParseError> error;
   std::string rest;
 };
 
 Outcome feed(RequestParser& parser, std::string bytes) {
   Outcome outcome;
   outcome.rest = std::move(bytes);
-  outcome.fault = parser.put(outcome.rest);
+  outcome.error = parser.put(outcome.rest);
   outcome.done = parser.done();
   return outcome;
 }
@@ -24,7 +24,7 @@ Outcome feed(RequestParser& parser, std::string bytes) {
 unsigned status_of(const std::string& bytes, ParserLimits limits = {}) {
   RequestParser parser(limits);
   const auto outcome = feed(parser, bytes);
-  return outcome.fault ? outcome.fault->status : outcome.done ? 200 : 0;
+  return outcome.error ? outcome.error->status : outcome.done ? 200 : 0;
 }
 
 TEST(RequestParser, a_request_split_at_every_byte_is_the_same_request) {
@@ -145,7 +145,7 @@ TEST(RequestParser, a_larger_body_is_taken_when_its_head_gives_the_right) {
   const auto status = [](const std::string& path, const char* length) {
     RequestParser parser({}, [](const Request& head) { return head.target == "/large" ? 100'000u : 0u; });
     const auto outcome = feed(parser, "POST " + path + " HTTP/1.1\r\nHost: x\r\n" + length + "\r\n\r\n");
-    return outcome.fault ? outcome.fault->status : 0;
+    return outcome.error ? outcome.error->status : 0;
   };
   EXPECT_EQ(status("/large", "Content-Length: 100000"), 0u);
   EXPECT_EQ(status("/large", "Content-Length: 100001"), 413u);

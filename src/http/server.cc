@@ -64,7 +64,7 @@ struct Server::State::Listener {
   CertificateSource certificate;  // null: plaintext
   std::string path;               // of a Unix socket
   UnixSocket file;                // the file at `path`; `socket` owns its descriptor
-  std::string fault;              // the last reported reason why it could not be made again
+  std::string error;              // the last reported reason why it could not be made again
   net::BackgroundTask<Repair> repairs;
   const std::shared_ptr<Clients> clients = std::make_shared<Clients>();
 };
@@ -242,14 +242,14 @@ void Server::State::watch_file(const std::shared_ptr<Listener>& listener) {
     if (!again || stopping || !repair || !repair->made) return;
     Result<UnixSocket> made = *std::move(repair->made);
     const bool is_back = made.has_value();
-    const std::string fault = is_back ? "it is there again" : describe(made.error());
+    const std::string error = is_back ? "it is there again" : describe(made.error());
     if (is_back) {
       again->file = *std::move(made);
       accept(*again, std::move(again->file.fd));
     }
-    if (options.warn && (is_back || fault != again->fault))
-      options.warn("somebody removed the Unix socket " + again->path + "; " + fault);
-    again->fault = fault;
+    if (options.warn && (is_back || error != again->error))
+      options.warn("somebody removed the Unix socket " + again->path + "; " + error);
+    again->error = error;
   };
   listener->repairs.run(look, kRepairPatience, take);
 }

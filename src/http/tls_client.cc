@@ -20,6 +20,10 @@
 namespace hearsay::http {
 namespace {
 
+Failure<Error> error_of_setting(const std::string& key, const Error& error) {
+  return fail(error.code, key + ": " + error.cause, error.cure);
+}
+
 using Session = std::unique_ptr<SSL, Release<&SSL_free>>;
 using Names = std::unique_ptr<GENERAL_NAMES, Release<&GENERAL_NAMES_free>>;
 
@@ -63,11 +67,11 @@ Result<TlsContext> context_of(const TlsFiles& files) {
   if (shared) {
     SSL_CTX_set1_cert_store(context->get(), SSL_CTX_get_cert_store(shared.get()));
   } else if (SSL_CTX_load_verify_locations(context->get(), files.ca_file.c_str(), nullptr) != 1) {
-    return wrong_file(files.ca_setting, files.ca_file, false);
+    return error_of_setting(files.ca_setting, wrong_file(files.ca_file, false));
   }
   if (files.cert_file.empty()) return context;
-  if (auto used = use_certificate(**context, "", files.cert_file, files.key_file); !used)
-    return Failure(used.error());
+  if (auto used = use_certificate(**context, files.cert_file, files.key_file); !used)
+    return error_of_setting(used.error().is_about_key ? "key_file" : "cert_file", used.error().error);
   return context;
 }
 
@@ -116,12 +120,12 @@ void read_system_authorities() {
 }
 
 struct TlsClient::Impl {
-  // OpenSSL calls it for each certificate of the chain, and for each fault. It keeps the names of a wrong one.
+  // OpenSSL calls it for each certificate of the chain, and for each error. It keeps the names of a wrong one.
   static int on_certificate(int is_good, X509_STORE_CTX* store);
   Result<void> advance();
   // Why the handshake failed.
-  Error fault() const;
-  Error fault_of_certificate() const;
+  Error last_error() const;
+  Error certificate_error() const;
   // The server does not accept our certificate, or wants one. Its alert may be lost when it closes the connection,
   // so the text is the same with and without: a log shows it once.
   Error refusal() const;
@@ -147,7 +151,7 @@ int TlsClient::Impl::on_certificate(int is_good, X509_STORE_CTX* store) {
   return is_good;
 }
 
-Error TlsClient::Impl::fault_of_certificate() const {
+Error TlsClient::Impl::certificate_error() const {
   const long error = SSL_get_verify_result(session.get());
   const auto because = [](std::string cause, std::string cure) {
     return Error{Errc::invalid_config, std::move(cause), std::move(cure)};
@@ -183,9 +187,9 @@ Error TlsClient::Impl::refusal() const {
                                   : "look at its log: its authority may not have signed cert_file for clients"};
 }
 
-Error TlsClient::Impl::fault() const {
+Error TlsClient::Impl::last_error() const {
   const bool verifies = SSL_get_verify_mode(session.get()) != SSL_VERIFY_NONE;
-  if (verifies && SSL_get_verify_result(session.get()) != X509_V_OK) return fault_of_certificate();
+  if (verifies && SSL_get_verify_result(session.get()) != X509_V_OK) return certificate_error();
   const int reason = ERR_GET_REASON(ERR_peek_last_error());
   // From this number on, the reason is an alert that the server sent.
   switch (reason - SSL_AD_REASON_OFFSET) {
@@ -218,7 +222,7 @@ Result<void> TlsClient::Impl::advance() {
     }
     const int error = SSL_get_error(session.get(), got);
     if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_ZERO_RETURN) return {};
-    return Failure(fault());
+    return Failure(last_error());
   }
 }
 

@@ -23,7 +23,7 @@ auto into(std::vector<std::string>& target) {
   return [&target](MsgpackReader& in) {
     target.clear();
     const std::uint64_t count = in.array();
-    if (count > kEntriesMax) return in.fail(wire::Fault::malformed);
+    if (count > kEntriesMax) return in.fail(wire::DecodeError::malformed);
     for (std::uint64_t i = 0; i < count && in.ok(); ++i) into(target.emplace_back())(in);
   };
 }
@@ -32,7 +32,7 @@ auto into(Tags& target) {
   return [&target](MsgpackReader& in) {
     target.clear();
     const std::uint64_t count = in.map();
-    if (count > kEntriesMax) return in.fail(wire::Fault::malformed);
+    if (count > kEntriesMax) return in.fail(wire::DecodeError::malformed);
     for (std::uint64_t i = 0; i < count && in.ok(); ++i) {
       std::string key;
       into(key)(in);

@@ -25,7 +25,7 @@ class Encoder {
   }
   void texts(std::string_view name, const Tags& values) {
     key(name).map(values.size());
-    for (const auto& [one, value] : values) key(one).text(value);
+    for (const auto& [entry_key, value] : values) key(entry_key).text(value);
   }
   void member(const Member& member) {
     record(11);

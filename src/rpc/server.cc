@@ -19,13 +19,13 @@ struct Server::State final : Connection::Owner {
   State(asio::io_context& the_loop, net::Fd fd, std::string the_key, Handler& the_handler)
       : loop(the_loop), address(net::local_address(fd.get())), key(std::move(the_key)), handler(the_handler) {
     listener.emplace(loop, std::move(fd), sockets, std::bind_front(&State::on_client, this),
-                     [this](const std::string& why) { handler.on_trouble("cannot accept a client: " + why); });
+                     [this](const std::string& why) { handler.on_warning("cannot accept a client: " + why); });
   }
 
   void on_client(Connection::Socket socket, const Address& peer) {
     if (clients.size() >= kConnectionsMax && !make_room()) {
       ++counters.disconnected;
-      return handler.on_trouble("refused " + to_string(peer) + ": " + std::to_string(kConnectionsMax) +
+      return handler.on_warning("refused " + to_string(peer) + ": " + std::to_string(kConnectionsMax) +
                                 " clients have streams already");
     }
     ++counters.connections;
@@ -35,9 +35,10 @@ struct Server::State final : Connection::Owner {
   }
 
   bool make_room() {
-    const Client least = std::ranges::min_element(clients, {}, [&](const auto& one) {
-                           return std::tuple(handler.has_streams(one.first), one.second, one.first->since());
-                         })->first;
+    const Client least =
+        std::ranges::min_element(clients, {}, [&](const auto& client) {
+          return std::tuple(handler.has_streams(client.first), client.second, client.first->since());
+        })->first;
     if (handler.has_streams(least)) return false;
     least->abandon();
     on_closed(least, "it was idle, and " + std::to_string(kConnectionsMax) + " clients are connected");
@@ -80,7 +81,7 @@ struct Server::State final : Connection::Owner {
 
   void refuse(const Client& client, std::string_view error, const std::string& shown) {
     ++counters.unauthorized;
-    handler.on_trouble(to_string(client->peer()) + " shows " + shown);
+    handler.on_warning(to_string(client->peer()) + " shows " + shown);
     client->respond(error);
   }
 
@@ -89,7 +90,7 @@ struct Server::State final : Connection::Owner {
     handler.on_closed(client);
     if (why.empty()) return;
     ++counters.disconnected;
-    handler.on_trouble("disconnected " + to_string(client->peer()) + ": " + why);
+    handler.on_warning("disconnected " + to_string(client->peer()) + ": " + why);
   }
 
   void limit_unsent() {
@@ -97,7 +98,7 @@ struct Server::State final : Connection::Owner {
     for (const auto& [client, stage] : clients) all += client->unsent();
     while (all > kAllUnsentBytesMax) {
       const Client& last =
-          std::ranges::max_element(clients, {}, [](const auto& one) { return one.first->unsent(); })->first;
+          std::ranges::max_element(clients, {}, [](const auto& client) { return client.first->unsent(); })->first;
       all -= last->unsent();
       last->close("it does not read what it asked for");
     }

@@ -39,7 +39,7 @@ class Handler {
   // The client has shown the key, and may do everything.
   virtual void drop_role(const Client& /*client*/) {}
   // A client was refused or disconnected.
-  virtual void on_trouble(const std::string& line) = 0;
+  virtual void on_warning(const std::string& line) = 0;
 
  protected:
   ~Handler() = default;

@@ -54,8 +54,8 @@ TEST_F(HandledTest, later_runs_get_only_what_earlier_ones_missed) {
   admit(event(5, "ours"));
   handled = Handled(write({{1}, false, {}, {id_of(event(3, "coalesced"))}}));
   handled = Handled(write());
-  for (const UserEvent& one : {event(3, "coalesced"), event(4, "earlier"), event(5, "ours"), event(5, "theirs")})
-    admit(one);
+  for (const UserEvent& fired : {event(3, "coalesced"), event(4, "earlier"), event(5, "ours"), event(5, "theirs")})
+    admit(fired);
   write();
   EXPECT_EQ(released(), (Names{"earlier", "theirs"}));
 }

@@ -39,6 +39,21 @@ std::vector<const Member*> likeliest_first(const std::vector<Member>& members) {
   return ordered;
 }
 
+// Beyond the limit, each prefix keeps its share.
+std::vector<EphemeralParticipant> participants_to_keep(std::vector<EphemeralParticipant> all) {
+  if (all.size() <= kSavedParticipantsMax) return all;
+  std::map<std::string, std::vector<EphemeralParticipant>> by_prefix;
+  for (const EphemeralParticipant& participant : all) by_prefix[participant.prefix].push_back(participant);
+  std::vector<EphemeralParticipant> kept;
+  for (std::size_t turn = 0; kept.size() < kSavedParticipantsMax; ++turn) {
+    for (const auto& [prefix, participants] : by_prefix) {
+      if (turn < participants.size()) kept.push_back(participants[turn]);
+    }
+  }
+  kept.resize(kSavedParticipantsMax);
+  return kept;
+}
+
 // Without a record, all events before the saved time count as handled. So do those before the configured one.
 SavedEvents events_at_start(const SavedState& last, LamportTime configured) {
   const bool has_record = last.events && last.events->event_time == last.event_time;
@@ -74,6 +89,7 @@ Keeper::Keeper(std::optional<SavedState> last, Config& config, bool rejoin, base
   config.first_query_time = std::max(config.first_query_time, saved_.query_time);
   has_left_ = saved_.left;
   if (!has_left_ && rejoin) remember_peers(config.zone, is_ours, rng);
+  if (has_left_ || !rejoin || !is_ours) saved_.participants.clear();
   saved_.name = config.name;
   saved_.is_incomplete = !was_complete_;
   saved_.incarnation.value = config.first_incarnation.value + kReserve - 1;
@@ -117,6 +133,8 @@ std::vector<Command> Keeper::begin(Time now) {
   // Another agent may have run on this machine meanwhile, and handled them.
   if (has_left_) commands.emplace_back(Ask(CommandId{}, SkipMissedEvents{}));
   if (saved_.overflows) commands.emplace_back(Ask(CommandId{}, ResumeKvOverflow{}));
+  if (!saved_.participants.empty())
+    commands.emplace_back(Ask(CommandId{}, ResumeEphemeralParticipants{saved_.participants}));
   return commands;
 }
 
@@ -229,6 +247,8 @@ std::optional<SavedState> Keeper::take(Time now, const Node& node) {
   state.left = info.has_left || has_left_;
   state.is_incomplete = !was_complete_ && node.read(ReadCopyState{}) != CopyState::complete;
   state.overflows = node.read(ReadKvOverflow{});
+  state.participants =
+      participants_to_keep(node.read(ReadEphemeralParticipants{noticed_.wall + (now - noticed_.steady)}));
   state.tags = tags_;
   state.peers = peers_to_keep(info, members);
   gone_.clear();

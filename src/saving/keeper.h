@@ -1,5 +1,6 @@
 // Decides how a node continues after a restart, what it saves for the next one, and when. The host writes the
-// result to a data directory (runtime/host/persistence), the simulator to a simulated disk (sim/simulated_disk).
+// result to a data directory (runtime/host/persistence), the simulator to a simulated disk
+// (sim/driver/simulated_disk).
 //
 // Incarnations are reserved on the disk in blocks, before the node uses them. So most refutations need not wait for
 // the disk, and after a crash the node starts above what peers have seen.

@@ -43,5 +43,19 @@ TEST(SavedPeers, the_first_one_is_saved_at_once) {
   EXPECT_EQ(delay_after_join_of(3), std::chrono::seconds(1));
 }
 
+TEST(SavedParticipants, a_large_prefix_does_not_push_out_a_small_one) {
+  tests::Link link;
+  Config config;
+  config.name = "n1";
+  link.add(config, 1);
+  std::vector<EphemeralParticipant> all{{"db/", "zebra", WallTime::max()}};
+  for (int i = 0; i < 3000; ++i) all.push_back({"web/", "w" + std::to_string(i), WallTime::max()});
+  link.command(0, Ask(CommandId{}, ResumeEphemeralParticipants{all}));
+  const auto saved = Keeper(std::nullopt, config, true, base::Rng(1)).take(link.steady, link.node(0));
+  ASSERT_TRUE(saved);
+  EXPECT_EQ(saved->participants.size(), kSavedParticipantsMax);
+  EXPECT_EQ(std::ranges::count(saved->participants, "db/", &EphemeralParticipant::prefix), 1);
+}
+
 }  // namespace
 }  // namespace hearsay::saving

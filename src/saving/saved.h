@@ -11,6 +11,7 @@
 #include "hearsay/events.h"
 #include "hearsay/ids.h"
 #include "hearsay/member.h"
+#include "hearsay/rollouts.h"
 
 namespace hearsay::saving {
 
@@ -60,6 +61,7 @@ struct SavedState {
   std::optional<SavedEvents> events{};  // none: written by an earlier version
   bool is_incomplete = false;  // no run has finished its first copy of the cluster's data (hearsay/readiness.h)
   bool overflows = false;      // it lacked keys for which there was no room (ReadKvOverflow)
+  std::vector<EphemeralParticipant> participants{};  // of rollouts
   bool operator==(const SavedState&) const = default;
 };
 
@@ -84,5 +86,7 @@ std::vector<Bytes> keys_at_start(const SavedKeys& saved, const std::vector<Bytes
 inline constexpr std::size_t kSavedPeersMax = 256;
 // Members of other zones come on top, because nobody else may know them after a restart during a cut.
 inline constexpr std::size_t kSavedFarPeersMax = 2048;
+// With the longest names and prefixes, these take a third of the largest state file that releases read.
+inline constexpr std::size_t kSavedParticipantsMax = 2048;
 
 }  // namespace hearsay::saving

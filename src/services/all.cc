@@ -80,7 +80,9 @@ constexpr Entry kAll[] = {
           JoinByInvitation, Certify, Revoke, ChangeOwner, WatchIdentityChange, ReadIdentities, ReadIdentityRecords,
           UseInvitation, ListOwnIdentityChanges, ReadIdentityFile, IdentitySaved, identity::UnknownDigest,
           identity::StartIdentities>("identity", {HearsayType::identity_news, HearsayType::identity_coming_role}),
-    entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion>("rollouts", {}),
+    entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion,
+          ReadEphemeralParticipants, ResumeEphemeralParticipants>(
+        "rollouts", {HearsayType::rollout_departures, HearsayType::rollout_departures}),
     entry<Readiness, AwaitReady, ReadCopyState, HasFirstCopy>("readiness", {}),
 };
 

@@ -12,9 +12,10 @@ namespace hearsay::services {
 
 enum class Copy : std::uint8_t {
   running,
-  failed,   // the peer has not answered, or was not trusted yet
-  refused,  // some of its data could not be accepted, which may change within moments
-  partial,  // all that the peer has, but it may lack something itself
+  failed,      // the peer has not answered, or was not trusted yet
+  lacks_seed,  // the peer is new, and has yet to reach the cluster that its seeds lead to
+  refused,     // some of its data could not be accepted, which may change within moments
+  partial,     // all that the peer has, but it may lack something itself
   complete,
 };
 
@@ -26,7 +27,7 @@ class LastCopy {
   // again.
   std::optional<Copy> take(const Address& peer) {
     if (!same_place(from_, peer)) return std::nullopt;
-    return result_ == Copy::failed || result_ == Copy::refused ? std::exchange(result_, std::nullopt) : result_;
+    return result_ == Copy::partial || result_ == Copy::complete ? result_ : std::exchange(result_, std::nullopt);
   }
 
  private:

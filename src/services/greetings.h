@@ -34,10 +34,10 @@ class Greetings {
   template <class Greet>
   void on_time(const component::Context& context, Greet greet) {
     if (context.now.steady < due_) return;
-    std::erase_if(newcomers_, [&](const Newcomer& one) {
-      if (!context.members.contains(one.member) || one.until <= context.now.steady) return true;
-      if (!component::speaks_hearsay(context, one.member)) return false;
-      greet(one.member);
+    std::erase_if(newcomers_, [&](const Newcomer& newcomer) {
+      if (!context.members.contains(newcomer.member) || newcomer.until <= context.now.steady) return true;
+      if (!component::speaks_hearsay(context, newcomer.member)) return false;
+      greet(newcomer.member);
       return true;
     });
     due_ = newcomers_.empty() ? kNever : context.after(kGreetWithin);

@@ -38,9 +38,9 @@ What from_wire(wire::EvidenceAnswer::What what) {
   return what == OnWire::suspected ? What::suspected : what == OnWire::confirmed ? What::confirmed : What::failed;
 }
 
-// The accusations against a member during its last trouble, oldest first.
-std::vector<const Notice*> last_trouble(const std::vector<Notice>& history, std::string_view member) {
-  std::vector<const Notice*> trouble;
+// The accusations against a member during its last incident, oldest first.
+std::vector<const Notice*> last_incident(const std::vector<Notice>& history, std::string_view member) {
+  std::vector<const Notice*> incident;
   bool is_over = true;
   for (const Notice& notice : history) {
     const MemberChange* change = change_about(notice, member);
@@ -50,11 +50,11 @@ std::vector<const Notice*> last_trouble(const std::vector<Notice>& history, std:
                 (change->what != What::updated && change->what != What::excused && change->what != What::restarted);
       continue;
     }
-    if (is_over) trouble.clear();
+    if (is_over) incident.clear();
     is_over = false;
-    trouble.push_back(&notice);
+    incident.push_back(&notice);
   }
-  return trouble;
+  return incident;
 }
 
 const MemberChange& change_in(const Notice& notice) { return std::get<MemberChange>(notice.body); }
@@ -110,18 +110,18 @@ Testimony testimony_of(std::string witness, const wire::EvidenceAnswer& answer) 
 }  // namespace
 
 Accuser first_accuser(const std::vector<Notice>& history, std::string_view member, std::string_view self) {
-  const auto trouble = last_trouble(history, member);
-  if (trouble.empty()) return {};
-  const Evidence& evidence = change_in(*trouble.front()).evidence;
+  const auto incident = last_incident(history, member);
+  if (incident.empty()) return {};
+  const Evidence& evidence = change_in(*incident.front()).evidence;
   // Accusations from a push/pull carry our own name, as in memberlist. Only the peer's address is known.
   if (evidence.source == Source::push_pull) return {{}, evidence.heard_from};
   return {evidence.accuser == self ? std::string() : evidence.accuser, {}};
 }
 
 std::string declarer(const std::vector<Notice>& history, std::string_view member, std::string_view self) {
-  const auto trouble = last_trouble(history, member);
-  if (trouble.empty()) return {};
-  const MemberChange& last = change_in(*trouble.back());
+  const auto incident = last_incident(history, member);
+  if (incident.empty()) return {};
+  const MemberChange& last = change_in(*incident.back());
   const bool told = last.what == What::failed && last.evidence.source == Source::gossip;
   return told && last.evidence.accuser != self ? last.evidence.accuser : std::string();
 }
@@ -244,8 +244,8 @@ void Inquiry::on_message(Context& context, MemberId sender, const wire::Evidence
     return is_finding(source) ? 2 : source == Source::own_probe ? 1 : 0;
   };
   const Notice* best = nullptr;
-  const auto trouble = last_trouble(history, request.subject);
-  for (const Notice* notice : trouble) {
+  const auto incident = last_incident(history, request.subject);
+  for (const Notice* notice : incident) {
     if (best == nullptr || worth(notice) >= worth(best)) best = notice;
   }
   wire::EvidenceAnswer answer;

@@ -28,7 +28,7 @@ inline constexpr std::ptrdiff_t kProbesTold = 10;  // for one member
 inline constexpr std::size_t kInquiriesMax = 16;
 inline constexpr unsigned kTestimoniesPerSecond = 8;
 
-// The node that first accused a member during its last trouble, as far as the history goes. It is sorted oldest
+// The node that first accused a member during its last incident, as far as the history goes. It is sorted oldest
 // first.
 struct Accuser {
   std::string name;   // empty: only this node, or nobody

@@ -91,7 +91,7 @@ class InquiryTest : public tests::ComponentFixture {
   std::vector<std::unique_ptr<MemberChange>> changes_;
 };
 
-TEST_F(InquiryTest, the_first_accuser_of_the_last_trouble_is_the_one_to_ask) {
+TEST_F(InquiryTest, the_first_accuser_of_the_last_incident_is_the_one_to_ask) {
   remember(What::suspected, "n5", Source::gossip, "n4");
   remember(What::refuted, "n5", Source::gossip);
   remember(What::suspected, "n5", Source::gossip, "n2");
@@ -291,7 +291,7 @@ TEST_F(InquiryTest, our_own_probes_are_the_evidence_that_others_want) {
   EXPECT_EQ(counters[Count::evidence_told], 2u);
 }
 
-TEST_F(InquiryTest, what_a_machine_said_is_better_evidence_unless_it_was_of_an_earlier_trouble) {
+TEST_F(InquiryTest, what_a_machine_said_is_better_evidence_unless_it_was_of_an_earlier_incident) {
   const auto told_to_n2 = [&] {
     out->clear();
     auto now_context = context();

@@ -50,6 +50,7 @@ class ServiceRegistry {
   virtual void on_first_values(component::Context& /*context*/, std::string_view /*member*/, MemberId /*peer*/) {}
   // Service::copy_from for all services, one after the other. The result is that of the least successful one.
   virtual Copy copy_from(component::Context& /*context*/, MemberId /*peer*/) { return Copy::complete; }
+  virtual void forget_copies() {}
   // Has this member probed at once, which shows whether it runs hearsay.
   virtual void request_probe(MemberId /*member*/) {}
   // What another service knows (Node::read).
@@ -87,6 +88,10 @@ class Service {
   }
   // A request of ours has ended without an answer.
   virtual void on_stream_end(Context& /*context*/, StreamId /*stream*/, const std::string& /*why*/) {}
+  // The same if the peer has closed the stream without an error, as it does with a request that it cannot serve.
+  virtual void on_declined(Context& context, StreamId stream, const std::string& why) {
+    on_stream_end(context, stream, why);
+  }
   // A name is resolved. The call may be that of another component.
   virtual void on_resolved(Context& /*context*/, CallId /*call*/, const Resolved& /*resolved*/) {}
   // A request with wire::NoMessage has ended. `closed`: the connection was accepted.
@@ -107,6 +112,8 @@ class Service {
   // Fetches all of this service's data from a peer, for a node that has just started. It is called again and again
   // while the result is Copy::running.
   virtual Copy copy_from(Context& /*context*/, MemberId /*peer*/) { return Copy::complete; }
+  // The next copy_from makes a new transfer, even from the same peer.
+  virtual void forget_copy() {}
   // A zone is cut off, or back (MemberTable::is_unreachable). There are no outcomes for its members.
   virtual void on_zone_changed(Context& /*context*/) {}
 

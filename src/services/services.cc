@@ -110,6 +110,10 @@ Copy Services::copy_from(Context& context, MemberId peer) {
   return result;
 }
 
+void Services::forget_copies() {
+  for (auto& slot : slots_) slot.service->forget_copy();
+}
+
 std::any Services::read(const std::any& question, Time now) const {
   const FoundHandler found = find_handler(question.type());
   if (found.handler == nullptr || found.handler->question == nullptr) return {};
@@ -146,6 +150,10 @@ bool Services::on_answer(Context& context, component::Owner owner, const Origin&
 
 void Services::on_stream_end(Context& context, component::Owner owner, StreamId stream, const std::string& why) {
   let(context, owner - 1u, [&](Service& service) { service.on_stream_end(context, stream, why); });
+}
+
+void Services::on_declined(Context& context, component::Owner owner, StreamId stream, const std::string& why) {
+  let(context, owner - 1u, [&](Service& service) { service.on_declined(context, stream, why); });
 }
 
 void Services::on_connect_end(Context& context, component::Owner owner, StreamId stream, component::StreamEnd how) {

@@ -34,6 +34,7 @@ class Services final : public ServiceRegistry {
   void on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) override;
   void on_kv_changed(Context& context, const std::vector<std::string>& keys) override;
   Copy copy_from(Context& context, MemberId peer) override;
+  void forget_copies() override;
   void request_probe(MemberId member) override { requested_probe_ = member; }
   // Invalid: there is none.
   MemberId take_requested_probe() { return std::exchange(requested_probe_, {}); }
@@ -46,6 +47,7 @@ class Services final : public ServiceRegistry {
   bool on_answer(Context& context, component::Owner owner, const Origin& origin, ByteView payload);
   // A stream that this service opened has ended.
   void on_stream_end(Context& context, component::Owner owner, StreamId stream, const std::string& why);
+  void on_declined(Context& context, component::Owner owner, StreamId stream, const std::string& why);
   void on_connect_end(Context& context, component::Owner owner, StreamId stream, component::StreamEnd how);
   void on_resolved(Context& context, CallId call, const Resolved& resolved);
   void compare_with(Context& context, MemberId peer);

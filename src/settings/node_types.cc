@@ -12,9 +12,9 @@ Read read_networks(const Input& in, std::vector<Cidr>& to) {
   Texts all;
   if (auto wrong = read_names(in, all)) return wrong;
   if (!in.is_repeated) to.clear();
-  for (const std::string& one : all) {
-    const auto cidr = parse_cidr(one);
-    if (!cidr) return to_complaint(cidr.error());
+  for (const std::string& item : all) {
+    const auto cidr = parse_cidr(item);
+    if (!cidr) return to_value_error(cidr.error());
     to.push_back(*cidr);
   }
   return std::nullopt;
@@ -52,17 +52,17 @@ struct RuleForm {
 
   Read add_to(std::vector<AdmissionRule>& rules, const Table& table, const Input& in) {
     if (action.empty())
-      return Complaint{"a rule does not say what to do", "add action = \"admit\" or action = \"refuse\""};
+      return ValueError{"a rule does not say what to do", "add action = \"admit\" or action = \"refuse\""};
     rule.admit = action == "admit";
     if (find_key(table, "cidr") != nullptr) {
       const auto network = parse_cidr(cidr);
-      if (!network) return to_complaint(network.error());
+      if (!network) return to_value_error(network.error());
       rule.cidr = *network;
     }
     rule.tag = tag.substr(0, tag.find('='));
     if (rule.tag != tag) rule.value = tag.substr(rule.tag.size() + 1);
     if (rule.tag.empty() && find_key(table, "tag") != nullptr)
-      return Complaint{"\"" + tag + "\" is not of the form key=value", "write for example team=db*"};
+      return ValueError{"\"" + tag + "\" is not of the form key=value", "write for example team=db*"};
     for (const std::string& pattern : {rule.name, tag}) {
       if (pattern.find_first_of(",;| [{!^$") != std::string::npos || pattern.find("==") != std::string::npos)
         in.warn("in " + toml_text(pattern) +
@@ -86,7 +86,7 @@ Read read_signers(const Input& in, std::vector<KvSigners>& to) {
       in.warn(toml_text(entry.first) +
               " is a prefix and no pattern, so it protects only keys with that *; remove the *");
     const auto earlier =
-        std::ranges::find_if(to, [&](const KvSigners& one) { return entry.first.starts_with(one.prefix); });
+        std::ranges::find_if(to, [&](const KvSigners& rule) { return entry.first.starts_with(rule.prefix); });
     if (earlier == to.end()) {
       to.push_back({entry.first, split_list(entry.second)});
     } else {
@@ -114,18 +114,18 @@ Texts split_prefixes(const std::string& text) {
 }
 
 Read read_prefixes(const Input& in, Texts& to) {
-  const auto* one = std::get_if<std::string>(&in.given.value);
+  const auto* single = std::get_if<std::string>(&in.given.value);
   const auto* many = std::get_if<Texts>(&in.given.value);
-  if (one == nullptr && many == nullptr) return in.wrong_type();
+  if (single == nullptr && many == nullptr) return in.wrong_type();
   Texts parts = many == nullptr ? Texts() : *many;
-  if (one != nullptr) {
-    for (const std::string& some : parse_written(*one) ? split_list(*one) : Texts{*one})
+  if (single != nullptr) {
+    for (const std::string& some : parse_written(*single) ? split_list(*single) : Texts{*single})
       std::ranges::copy(split_prefixes(some), std::back_inserter(parts));
   }
   for (const std::string& part : parts) {
-    if (part.empty()) return Complaint{"an entry is empty", "remove it"};
+    if (part.empty()) return ValueError{"an entry is empty", "remove it"};
     const bool may_be_several =
-        (one != nullptr && part == *one ? split_list(part) : split_prefixes(part)).size() > 1;
+        (single != nullptr && part == *single ? split_list(part) : split_prefixes(part)).size() > 1;
     if (may_be_several || part == "-" || part == "true" || part.find_first_of("*#|[]{}\"'") != std::string::npos ||
         base::trim(part) != part)
       in.warn(toml_text(part) + " is read as one prefix, letter for letter; write a list such as [\"a/\", \"b/\"]");

@@ -10,7 +10,7 @@ bool contains(const Range& range, std::uint64_t amount) {
   return (amount >= range.least && amount <= range.most) || (range.or_zero && amount == 0);
 }
 
-Complaint out_of_range(const Type& type, const std::string& value) {
+ValueError out_of_range(const Type& type, const std::string& value) {
   return {value + " is out of range", "choose " + range_text(type)};
 }
 
@@ -37,8 +37,8 @@ Read check_range(const Type& type, std::uint64_t amount) {
   if (contains(type.range, amount)) return std::nullopt;
   const std::string number = std::to_string(amount);
   if (type.kind == Kind::number || type.kind == Kind::size) return out_of_range(type, number);
-  return Complaint{type.kind == Kind::text ? "it is " + number + " bytes long" : number + " entries are too many",
-                   "use " + range_text(type)};
+  return ValueError{type.kind == Kind::text ? "it is " + number + " bytes long" : number + " entries are too many",
+                    "use " + range_text(type)};
 }
 
 Read check_range(const Type& type, double number) {

@@ -59,7 +59,7 @@ struct Input {
   Texts& warnings;
   bool is_repeated = false;  // the same flag has given a value before
 
-  Complaint wrong_type() const { return not_a(given.value, type.what); }
+  ValueError wrong_type() const { return not_a(given.value, type.what); }
   void warn(const std::string& text) const { warnings.push_back(given.where + ": " + text); }
 };
 

@@ -11,7 +11,7 @@ Read tables_in(const Input& in, std::vector<Table>& tables) {
   if (const auto* none = std::get_if<Texts>(&value); none != nullptr && none->empty()) return std::nullopt;
   const auto* some = std::get_if<std::vector<Table>>(&value);
   if (some == nullptr)
-    return Complaint{"it is not a list of tables", "write [[" + in.given.key + "]] tables in the file"};
+    return ValueError{"it is not a list of tables", "write [[" + in.given.key + "]] tables in the file"};
   tables = *some;
   return std::nullopt;
 }
@@ -23,8 +23,8 @@ Read read_table(const Table& table, const Settings& rows, const Input& in) {
       Words keys;
       for (const Setting& known : rows) keys.push_back(known.key);
       const std::string near(base::closest(entry.key, keys));
-      return Complaint{"it has no key \"" + entry.key + "\"",
-                       near.empty() ? "its keys are " + base::in_words(keys) : "did you mean " + near + "?"};
+      return ValueError{"it has no key \"" + entry.key + "\"",
+                        near.empty() ? "its keys are " + base::in_words(keys) : "did you mean " + near + "?"};
     }
     Given given{entry.key, entry.where.empty() ? in.given.where : entry.where, entry.value};
     // In these tables, a list of one has always been the same as a string.
@@ -32,7 +32,7 @@ Read read_table(const Table& table, const Settings& rows, const Input& in) {
       given.value = list->front();
     Read wrong = row->read(given, in.warnings);
     if (!wrong) wrong = row->check();
-    if (wrong) return Complaint{entry.key + ": " + wrong->cause, wrong->cure};
+    if (wrong) return ValueError{entry.key + ": " + wrong->cause, wrong->cure};
   }
   return std::nullopt;
 }

@@ -17,7 +17,7 @@ std::string typed(const Value& value) {
 }
 
 std::optional<Texts> as_texts(const Value& value) {
-  if (const auto* one = std::get_if<std::string>(&value)) return Texts{*one};
+  if (const auto* single = std::get_if<std::string>(&value)) return Texts{*single};
   if (const auto* many = std::get_if<Texts>(&value)) return *many;
   return std::nullopt;
 }
@@ -83,6 +83,15 @@ Read read_boolean(const Value& value, bool& to) {
 }
 
 Read read_number(const Value& value, std::uint64_t& to) {
+  // TOML has hexadecimal numbers, and released options accept them, too.
+  if (const std::string word = typed(value); word.starts_with("0x")) {
+    const char* const end = word.data() + word.size();
+    std::uint64_t number = 0;
+    if (std::from_chars(word.data() + 2, end, number, 16) == std::from_chars_result{end, std::errc()}) {
+      to = number;
+      return std::nullopt;
+    }
+  }
   return read_decimal(value, typed(value).starts_with('-') ? "a whole number of 0 or more" : "a whole number", to);
 }
 
@@ -91,8 +100,8 @@ Read read_fraction(const Value& value, double& to) { return read_decimal(value, 
 Read read_size(const Value& value, std::uint64_t& to) {
   const std::string word = typed(value);
   if (word.ends_with("Mb") || word.ends_with("Gb") || word.ends_with("Kb"))
-    return Complaint{"\"" + word + "\" may mean bits",
-                     "say it in bytes, with a capital B: 100 Mbit are \"12.5MB\""};
+    return ValueError{"\"" + word + "\" may mean bits",
+                      "say it in bytes, with a capital B: 100 Mbit are \"12.5MB\""};
   const auto size = base::parse_size(word);
   // Without a unit, "1.000" may mean a thousand.
   if (!size || (*size < 1000 && word.find('.') != std::string::npos && base::to_number<double>(word)))
@@ -107,7 +116,7 @@ Read read_duration(const Value& value, Duration& to) {
     to = *parsed;
     return std::nullopt;
   }
-  Complaint wrong = not_a(value, "a duration, such as \"500ms\", \"30s\" or \"24h\"");
+  ValueError wrong = not_a(value, "a duration, such as \"500ms\", \"30s\" or \"24h\"");
   if (base::to_number<double>(word) > 0) wrong.cure = "say the unit: \"" + word + "s\" or \"" + word + "ms\"";
   return wrong;
 }
@@ -120,8 +129,8 @@ Read read_choice(const Value& value, const Words& choices, std::size_t& index) {
   }
   const std::string all = toml_list(Texts(choices.begin(), choices.end()));
   const std::string_view near = base::closest(typed(value), choices);
-  return Complaint{not_a(value, "one of ").cause + all.substr(1, all.size() - 2),
-                   near.empty() ? "choose one of them" : "did you mean " + toml_text(near) + "?"};
+  return ValueError{not_a(value, "one of ").cause + all.substr(1, all.size() - 2),
+                    near.empty() ? "choose one of them" : "did you mean " + toml_text(near) + "?"};
 }
 
 Read read_text(const Input& in, std::string& to) {
@@ -143,7 +152,7 @@ Read read_text(const Input& in, std::string& to) {
 }
 
 Read read_secret(const Input& in, std::string& to) {
-  if (read_text(in, to)) return Complaint{"the value is not a string", "put it in quotes"};
+  if (read_text(in, to)) return ValueError{"the value is not a string", "put it in quotes"};
   return std::nullopt;
 }
 
@@ -152,10 +161,10 @@ Read read_names(const Input& in, Texts& to) {
   if (!all) return in.wrong_type();
   for (const std::string& some : *all) {
     const Texts entries = split_list(some);
-    if (entries.empty() && !parse_written(some)) return Complaint{"an entry is empty", "remove it"};
+    if (entries.empty() && !parse_written(some)) return ValueError{"an entry is empty", "remove it"};
     for (std::string entry : entries) {
       std::erase_if(entry, [](char c) { return c == '"' || c == '\''; });
-      if (entry.empty()) return Complaint{"an entry is empty", "remove it"};
+      if (entry.empty()) return ValueError{"an entry is empty", "remove it"};
       if (in.type.choices != nullptr) {
         if (auto wrong = read_word({{"", "", entry}, in.type, in.warnings}, entry)) return wrong;
       }
@@ -185,12 +194,12 @@ std::string_view doubt_about_pair(std::string_view pair) {
 
 Read read_map(const Input& in, Tags& to) {
   const auto* line = std::get_if<std::string>(&in.given.value);
-  const auto value = line != nullptr && (line->starts_with('{') || parse_written(*line))
-                         ? parse_written(*line)
-                         : std::optional(in.given.value);
+  std::optional<Value> value = line != nullptr ? parse_written(*line) : std::nullopt;
+  // A text that begins with a brace was meant as a table, and must not be read as KEY=VALUE.
+  if (!value && (line == nullptr || !line->starts_with('{'))) value = in.given.value;
   if (!value)
-    return Complaint{"the table is malformed, or has a null or a repeated key",
-                     "write " + std::string(in.type.what)};
+    return ValueError{"the table is malformed, or has a null or a repeated key",
+                      "write " + std::string(in.type.what)};
   const auto add = [&](const std::string& key, const std::string& entry) {
     if (has_variable(entry))
       in.warn("a value for " + in.given.key + " is taken literally: variables are not expanded");
@@ -205,7 +214,7 @@ Read read_map(const Input& in, Tags& to) {
   for (const std::string& pair : *pairs) {
     const std::size_t equals = pair.find('=');
     if (equals == std::string::npos || equals == 0)
-      return Complaint{"\"" + pair + "\" is not of the form key=value", "write for example role=web"};
+      return ValueError{"\"" + pair + "\" is not of the form key=value", "write for example role=web"};
     if (const std::string_view doubt = doubt_about_pair(pair); !doubt.empty()) {
       in.warn("a value for " + in.given.key + " " + std::string(doubt) + "; " +
               (in.given.where.starts_with("--") ? "repeat " + in.given.where + " for each KEY=VALUE"

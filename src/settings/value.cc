@@ -119,12 +119,12 @@ std::string value_text(const Value& value) {
 
 }  // namespace
 
-Read to_complaint(const std::optional<Error>& error) {
+Read to_value_error(const std::optional<Error>& error) {
   if (!error) return std::nullopt;
-  return Complaint{error->cause, error->cure};
+  return ValueError{error->cause, error->cure};
 }
 
-Complaint not_a(const Value& value, std::string_view what) {
+ValueError not_a(const Value& value, std::string_view what) {
   return {value_text(value) + " is not " + std::string(what.substr(0, what.find(','))),
           "write " + std::string(what)};
 }

@@ -26,16 +26,16 @@ struct Given {
   std::size_t tables_before = 0;  // of the same key in the same file, so that an error can name its table
 };
 
-struct Complaint {
+struct ValueError {
   std::string cause;
   std::string cure;
   bool may_pass = false;  // it may go away while the machine boots
 };
 // None: the value was accepted.
-using Read = std::optional<Complaint>;
-Read to_complaint(const std::optional<Error>& error);
+using Read = std::optional<ValueError>;
+Read to_value_error(const std::optional<Error>& error);
 // `what` names a type, and may show after a comma how to write it: "a duration, such as \"500ms\"".
-Complaint not_a(const Value& value, std::string_view what);
+ValueError not_a(const Value& value, std::string_view what);
 
 // Reads a list, a table or a list of tables that is written as in TOML or JSON: ["a", "b"], { role = "web" }. Words
 // need no quotes. None: the text is anything else, or repeats a key.

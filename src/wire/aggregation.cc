@@ -54,12 +54,12 @@ Decoded<AggregationShare> decode_aggregation(ByteView body) {
   share.push_sum.weight = read_real(in);
   share.push_sum.count = read_real(in);
   share.push_sum.sum = read_real(in);
-  in.require(share.push_sum.can_be(kStateNumberMax), Fault::malformed);
+  in.require(share.push_sum.can_be(kStateNumberMax), DecodeError::malformed);
   share.entries.resize(in.count(in.u8(), 10));
   for (auto& entry : share.entries) {
     entry.member = in.name();
     entry.said = in.u64();
-    in.require(is_number(entry.said) || entry.said >= kIsElsewhere, Fault::malformed);
+    in.require(is_number(entry.said) || entry.said >= kIsElsewhere, DecodeError::malformed);
   }
   return in.result(std::move(share));
 }

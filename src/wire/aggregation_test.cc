@@ -4,6 +4,7 @@
 
 #include <limits>
 
+#include "support/encoded.h"
 #include "wire/describe.h"
 
 namespace hearsay::wire {
@@ -11,12 +12,7 @@ namespace {
 
 constexpr std::size_t kAggregationHead = 3;
 
-Bytes encoded(const AggregationShare& share) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  encode(out, share);
-  return bytes;
-}
+using tests::encoded;
 
 AggregationShare some_share() {
   return {"n1", 7, 1500, "load", {{"dc", "eu*"}}, {0.5, 0.25, 1.5}, {{"n2", 700'000}, {"n3", kSaysNothing}}};

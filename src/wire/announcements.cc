@@ -14,7 +14,7 @@ Decoded<Message> decode_rumor_ids(ByteView body) {
   base::ByteReader in(body);
   const auto count = in.u16();
   const auto ids = count ? in.raw(*count * sizeof(MessageId)) : std::nullopt;
-  if (!ids) return Failure(Fault::truncated);
+  if (!ids) return Failure(DecodeError::truncated);
   Message message;
   message.ids.reserve(*count);
   for (std::size_t at = 0; at < ids->size(); at += sizeof(MessageId))

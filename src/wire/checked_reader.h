@@ -6,11 +6,11 @@
 
 #include "base/byte_io.h"
 #include "hearsay/config.h"
-#include "wire/fault.h"
+#include "wire/decode_error.h"
 
 namespace hearsay::wire {
 
-// After the first missing or invalid field, every read returns zeros, and `fault` keeps the reason.
+// After the first missing or invalid field, every read returns zeros, and `error` keeps the reason.
 class CheckedReader {
  public:
   explicit CheckedReader(ByteView bytes) : in_(bytes) {}
@@ -20,38 +20,38 @@ class CheckedReader {
   std::uint64_t u64() { return value(in_.u64()); }
   ByteView raw(std::size_t bytes) {
     const auto taken = good() ? in_.raw(bytes) : std::nullopt;
-    require(taken.has_value(), Fault::truncated);
+    require(taken.has_value(), DecodeError::truncated);
     return taken.value_or(ByteView{});
   }
   std::string_view name() {
     const auto name = as_text(raw(u8()));
-    require(!name.empty() && name.size() <= kNameBytesMax, Fault::malformed);
+    require(!name.empty() && name.size() <= kNameBytesMax, DecodeError::malformed);
     return name;
   }
   // Checks a count of items that take at least this many bytes each.
   std::size_t count(std::size_t count, std::size_t bytes_each) {
-    require(count <= in_.left() / bytes_each, Fault::truncated);
+    require(count <= in_.left() / bytes_each, DecodeError::truncated);
     return good() ? count : 0;
   }
   std::size_t left() const { return in_.left(); }
-  void require(bool holds, Fault fault) {
-    if (!holds && !fault_) fault_ = fault;
+  void require(bool holds, DecodeError error) {
+    if (!holds && !error_) error_ = error;
   }
-  bool good() const { return !fault_; }
+  bool good() const { return !error_; }
   template <class Message>
   Decoded<Message> result(Message message) const {
-    if (fault_) return Failure(*fault_);
+    if (error_) return Failure(*error_);
     return message;
   }
 
  private:
   template <class T>
   T value(std::optional<T> read) {
-    require(read.has_value(), Fault::truncated);
+    require(read.has_value(), DecodeError::truncated);
     return good() ? *read : T{};
   }
   base::ByteReader in_;
-  std::optional<Fault> fault_;
+  std::optional<DecodeError> error_;
 };
 
 }  // namespace hearsay::wire

@@ -28,7 +28,7 @@ void each_length(Point& coordinate, Visit visit) {
 }
 
 Decoded<Coordinate> decode_short(ByteView payload) {
-  if (payload.size() < kShortCoordinateBytes) return Failure(Fault::truncated);
+  if (payload.size() < kShortCoordinateBytes) return Failure(DecodeError::truncated);
   const double unit = power_of_two(static_cast<std::int8_t>(payload[1]));
   base::ByteReader in(payload.subspan(2));
   Coordinate coordinate;
@@ -66,21 +66,21 @@ void encode(base::ByteWriter& out, const Coordinate& coordinate) {
 }
 
 Decoded<Coordinate> decode_coordinate(ByteView payload) {
-  if (payload.empty()) return Failure(Fault::truncated);
+  if (payload.empty()) return Failure(DecodeError::truncated);
   if (payload[0] == kShortForm) return decode_short(payload);
-  if (payload[0] != kPingVersion) return Failure(Fault::unexpected);
+  if (payload[0] != kPingVersion) return Failure(DecodeError::unexpected);
   MsgpackReader in(payload.subspan(1));
   Coordinate coordinate;
   std::uint64_t dimensions = 0;
   const auto read_position = [&](MsgpackReader& at) {
     dimensions = at.array();
-    if (dimensions != coordinate.position.size()) return at.fail(Fault::malformed);
+    if (dimensions != coordinate.position.size()) return at.fail(DecodeError::malformed);
     for (double& part : coordinate.position) at.read(part);
   };
   in.record(field("Vec", read_position), field("Error", coordinate.error),
             field("Adjustment", coordinate.adjustment), field("Height", coordinate.height));
-  if (dimensions == 0) in.fail(Fault::malformed);
-  if (!in.ok()) return Failure(in.fault());
+  if (dimensions == 0) in.fail(DecodeError::malformed);
+  if (!in.ok()) return Failure(in.error());
   return coordinate;
 }
 

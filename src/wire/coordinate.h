@@ -3,7 +3,7 @@
 
 #include "base/byte_io.h"
 #include "hearsay/coordinates.h"
-#include "wire/fault.h"
+#include "wire/decode_error.h"
 
 namespace hearsay::wire {
 

@@ -24,33 +24,34 @@ TEST(CoordinateWire, a_fresh_one_is_written_as_serf_writes_it) {
 }
 
 TEST(CoordinateWire, what_is_written_is_read) {
-  const Coordinate one{{1e-3, -2e-3, 0, 4, 5, 6, 7, -8e-9}, 3e-4, -1e-5, 0.25};
-  const Bytes bytes = payload_of(one);
+  const Coordinate coordinate{{1e-3, -2e-3, 0, 4, 5, 6, 7, -8e-9}, 3e-4, -1e-5, 0.25};
+  const Bytes bytes = payload_of(coordinate);
   EXPECT_EQ(bytes.size(), kCoordinateBytes);
-  EXPECT_EQ(decode_coordinate(bytes).value(), one);
+  EXPECT_EQ(decode_coordinate(bytes).value(), coordinate);
 }
 
 TEST(CoordinateWire, the_short_form_is_exact_to_microseconds) {
-  const Coordinate one{{1e-3, -2e-3, 0, 0.1, -0.05, 6e-4, 7e-5, -8e-9}, 3e-4, -1e-5, 0.25};
+  const Coordinate coordinate{{1e-3, -2e-3, 0, 0.1, -0.05, 6e-4, 7e-5, -8e-9}, 3e-4, -1e-5, 0.25};
   Bytes bytes;
   base::ByteWriter writer(bytes);
-  encode_short(writer, one);
+  encode_short(writer, coordinate);
   ASSERT_EQ(bytes.size(), kShortCoordinateBytes);
   const Coordinate read = decode_coordinate(bytes).value();
-  for (std::size_t i = 0; i < one.position.size(); ++i) EXPECT_NEAR(read.position[i], one.position[i], 2e-6);
-  EXPECT_NEAR(read.height, one.height, 2e-6);
-  EXPECT_NEAR(read.adjustment, one.adjustment, 2e-6);
-  EXPECT_NEAR(read.error, one.error, 0.003);
-  EXPECT_EQ(decode_coordinate(ByteView(bytes).first(bytes.size() - 1)).error(), Fault::truncated);
+  for (std::size_t i = 0; i < coordinate.position.size(); ++i)
+    EXPECT_NEAR(read.position[i], coordinate.position[i], 2e-6);
+  EXPECT_NEAR(read.height, coordinate.height, 2e-6);
+  EXPECT_NEAR(read.adjustment, coordinate.adjustment, 2e-6);
+  EXPECT_NEAR(read.error, coordinate.error, 0.003);
+  EXPECT_EQ(decode_coordinate(ByteView(bytes).first(bytes.size() - 1)).error(), DecodeError::truncated);
 }
 
 TEST(CoordinateWire, the_short_form_holds_the_smallest_and_the_largest_numbers) {
   for (const double seconds : {0.0, 1e-5, -1e-3, 60.0, -60.0}) {
-    Coordinate one;
-    one.position[7] = seconds;
+    Coordinate coordinate;
+    coordinate.position[7] = seconds;
     Bytes bytes;
     base::ByteWriter writer(bytes);
-    encode_short(writer, one);
+    encode_short(writer, coordinate);
     const Coordinate read = decode_coordinate(bytes).value();
     EXPECT_NEAR(read.position[7], seconds, std::abs(seconds) / 16384);
     EXPECT_EQ(read.error, Coordinate::kErrorMax);
@@ -58,18 +59,18 @@ TEST(CoordinateWire, the_short_form_holds_the_smallest_and_the_largest_numbers) 
 }
 
 TEST(CoordinateWire, other_versions_dimensions_and_parts_are_refused) {
-  const auto fault = [](ByteView bytes) { return decode_coordinate(bytes).error(); };
+  const auto error = [](ByteView bytes) { return decode_coordinate(bytes).error(); };
   Bytes bytes = payload_of({});
-  EXPECT_EQ(fault({}), Fault::truncated);
-  EXPECT_EQ(fault(ByteView(bytes).first(kCoordinateBytes - 1)), Fault::truncated);
-  EXPECT_EQ(fault(as_bytes("\x01\x80")), Fault::malformed) << "it is nowhere";
+  EXPECT_EQ(error({}), DecodeError::truncated);
+  EXPECT_EQ(error(ByteView(bytes).first(kCoordinateBytes - 1)), DecodeError::truncated);
+  EXPECT_EQ(error(as_bytes("\x01\x80")), DecodeError::malformed) << "it is nowhere";
   Bytes other = bytes;
   other[0] = 2;
-  EXPECT_EQ(fault(other), Fault::unexpected);
+  EXPECT_EQ(error(other), DecodeError::unexpected);
   const std::size_t count = kCoordinateBytes - 1 - 8 * 9;
   ASSERT_EQ(bytes[count], 0x98);
   bytes[count] = 0x97;
-  EXPECT_EQ(fault(bytes), Fault::malformed);
+  EXPECT_EQ(error(bytes), DecodeError::malformed);
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ void write_address(ByteWriter& out, const Address& address) {
 
 Address read_address(CheckedReader& in) {
   const ByteView ip = in.raw(in.u8());
-  in.require(ip.empty() || ip.size() == 4 || ip.size() == 16, Fault::malformed);
+  in.require(ip.empty() || ip.size() == 4 || ip.size() == 16, DecodeError::malformed);
   return Address::from_ip(ip, in.u16());
 }
 
@@ -60,7 +60,10 @@ void encode(ByteWriter& out, const HailAnswer& message) {
 }
 
 void encode(ByteWriter& out, const Farewell& message) {
-  on_stream(out, HearsayType::farewell, [&](ByteWriter& payload) { payload.u8(message.returns ? kReturns : 0); });
+  on_stream(out, HearsayType::farewell, [&](ByteWriter& payload) {
+    payload.u8(message.returns ? kReturns : 0);
+    if (message.incarnation) payload.u32(message.incarnation->value);
+  });
 }
 
 void encode(ByteWriter& out, const TcpProbeRequest& message) {
@@ -126,14 +129,16 @@ Decoded<HailAnswer> decode_hail_answer(ByteView body) {
 
 Decoded<Farewell> decode_farewell(ByteView body) {
   CheckedReader in(body);
-  return in.result(Farewell{(in.u8() & kReturns) != 0});
+  Farewell message{(in.u8() & kReturns) != 0};
+  if (in.left() >= sizeof(std::uint32_t)) message.incarnation = Incarnation{in.u32()};
+  return in.result(message);
 }
 
 Decoded<TcpProbeRequest> decode_tcp_probe_request(ByteView body) {
   CheckedReader in(body);
   TcpProbeRequest message;
   message.number = in.u32();
-  in.require(message.number != 0, Fault::malformed);
+  in.require(message.number != 0, DecodeError::malformed);
   message.sender = in.name();
   message.subject = in.name();
   message.patience_ms = in.u32();
@@ -146,7 +151,7 @@ Decoded<TcpProbeAnswer> decode_tcp_probe_answer(ByteView body) {
   message.number = in.u32();
   message.sender = in.name();
   const std::uint8_t finding = in.u8();
-  in.require(finding <= static_cast<std::uint8_t>(Finding::answers), Fault::malformed);
+  in.require(finding <= static_cast<std::uint8_t>(Finding::answers), DecodeError::malformed);
   message.finding = static_cast<Finding>(in.good() ? finding : 0);
   return in.result(message);
 }

@@ -30,9 +30,11 @@ struct HailAnswer {
   std::uint64_t began = 0;
 };
 
-// 13, on a stream that stays open: "I end now, on purpose." flags u8 (1: returns).
+// 13, on a stream that stays open: "I end now, on purpose." flags u8 (1: returns), and then the sender's
+// incarnation u32, which release 0.4 leaves out.
 struct Farewell {
   bool returns = false;
+  std::optional<Incarnation> incarnation{};
 };
 
 // What a node found at the address of a member.

@@ -2,30 +2,25 @@
 
 #include <gtest/gtest.h>
 
+#include "support/encoded.h"
 #include "wire/memberlist.h"
 
 namespace hearsay::wire {
 namespace {
 
-template <class Message>
-Bytes whole_bytes(const Message& message) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  encode(out, message);
-  return bytes;
-}
+using tests::encoded;
 
 // Without kHearsayUserType and HearsayType.
 template <class Message>
 Bytes in_datagram(const Message& message, HearsayType type) {
-  const Bytes bytes = whole_bytes(message);
+  const Bytes bytes = encoded(message);
   EXPECT_EQ(bytes[1], kHearsayUserType);
   EXPECT_EQ(bytes[2], static_cast<std::uint8_t>(type));
   return Bytes(bytes.begin() + 3, bytes.end());
 }
 template <class Message>
 Bytes in_stream(const Message& message, HearsayType type) {
-  const Bytes bytes = whole_bytes(message);
+  const Bytes bytes = encoded(message);
   const auto decoded = decode_stream_message(bytes, 10, 1000);
   EXPECT_TRUE(decoded && *decoded);
   const ByteView payload = std::get<User>(**decoded).payload;
@@ -145,7 +140,9 @@ TEST(CrashWire, refused_ports_follow_an_unchanged_excuse) {
 }
 
 TEST(CrashWire, what_no_node_writes_is_malformed) {
-  const auto is_malformed = [](const auto& decoded) { return !decoded && decoded.error() == Fault::malformed; };
+  const auto is_malformed = [](const auto& decoded) {
+    return !decoded && decoded.error() == DecodeError::malformed;
+  };
   EXPECT_TRUE(is_malformed(decode_hail(in_stream(Hail{"", "n2", true}, HearsayType::hail))));
   EXPECT_TRUE(is_malformed(decode_hail(in_stream(Hail{"n1", "", true}, HearsayType::hail))));
   EXPECT_TRUE(is_malformed(decode_hail(in_stream(Hail{std::string(129, 'n'), "n2", true}, HearsayType::hail))));

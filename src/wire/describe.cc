@@ -2,6 +2,7 @@
 
 #include <type_traits>
 
+#include "base/hex.h"
 #include "hearsay/address.h"
 #include "hearsay/config.h"
 #include "wire/aggregation.h"
@@ -14,6 +15,7 @@
 #include "wire/kv.h"
 #include "wire/leader.h"
 #include "wire/memberlist.h"
+#include "wire/rollouts.h"
 #include "wire/serf.h"
 #include "wire/state.h"
 #include "wire/voting.h"
@@ -46,8 +48,7 @@ class Line {
         text_ += c;
       } else {
         text_ += "\\x";
-        text_ += "0123456789abcdef"[byte >> 4];
-        text_ += "0123456789abcdef"[byte & 15];
+        text_ += base::to_hex(ByteView(&byte, 1));
       }
     }
     if (value.size() > kNameBytesMax) text_ += "...";
@@ -275,12 +276,15 @@ struct Words {
       case HearsayType::query_answer:
         line.word("straight");
         return serf(body);
+      case HearsayType::rollout_departures:
+        return told(decode_rollout_departures(body));
       case HearsayType::tally:
         return told(decode_aggregation(body));
       default:
         return false;
     }
   }
+  void tell(const RolloutDepartures& m) { line.word("rollout-departures").number("members=", m.members.size()); }
   void tell(const StateHash& m) {
     line.word("state-hash").name("", m.sender);
     if (!m.buckets.empty()) line.number("ranges=", m.buckets.size());
@@ -409,9 +413,9 @@ struct Words {
   }
 };
 
-std::string describe_fault(ByteView message, Fault fault) {
+std::string describe_error(ByteView message, DecodeError error) {
   Line line;
-  line.word(name_of(fault));
+  line.word(name_of(error));
   if (!message.empty()) {
     const char* type = word_of(static_cast<Type>(message[0]));
     type != nullptr ? line.word(type) : line.number("type=", message[0]);
@@ -457,9 +461,9 @@ std::string describe_message(ByteView message) {
   } else if (datagram) {
     std::visit(Words{line}, *datagram);
   } else if (stream) {
-    return describe_fault(message, Fault::truncated);
+    return describe_error(message, DecodeError::truncated);
   } else {
-    return describe_fault(message, datagram.error() == Fault::unexpected ? stream.error() : datagram.error());
+    return describe_error(message, datagram.error() == DecodeError::unexpected ? stream.error() : datagram.error());
   }
   return line.take();
 }
@@ -477,9 +481,9 @@ std::string describe_datagram(const Envelope& envelope, ByteView datagram, bool 
     text += describe_message(message);
     separator = " + ";
   }
-  if (opened.faulty_parts > 0) {
+  if (opened.malformed_parts > 0) {
     text += separator;
-    text += std::to_string(opened.faulty_parts) + " faulty";
+    text += std::to_string(opened.malformed_parts) + " faulty";
   }
   return text;
 }

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "support/encoded.h"
 #include "support/openssl_aead.h"
 #include "support/vectors.h"
 #include "wire/crash.h"
@@ -70,9 +71,7 @@ TEST(Describe, what_a_peer_wrote_cannot_break_the_line) {
 
 template <class Message>
 std::string line_of(const Message& message) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  encode(out, message);
+  const Bytes bytes = tests::encoded(message);
   return describe_message(bytes);
 }
 

@@ -26,18 +26,18 @@ class Unwrapper {
         inflated_left_(std::min<std::size_t>(envelope.inflated_bytes_max, kDatagramInflatedMax)) {}
 
   Decoded<void> unwrap(ByteView message, unsigned depth) {
-    if (message.empty()) return Failure(Fault::truncated);
+    if (message.empty()) return Failure(DecodeError::truncated);
     const auto type = static_cast<Type>(message[0]);
     if (type != Type::compound && type != Type::compressed) {
-      if (out_->messages.size() == kCompoundPartsMax) return Failure(Fault::too_large);
+      if (out_->messages.size() == kCompoundPartsMax) return Failure(DecodeError::too_large);
       out_->messages.push_back(message);
       return {};
     }
-    if (depth == kNestingMax) return Failure(Fault::too_deep);
+    if (depth == kNestingMax) return Failure(DecodeError::too_deep);
     return type == Type::compound ? open_compound(message.subspan(1), depth) : inflate(message.subspan(1), depth);
   }
 
-  const std::optional<Fault>& part_fault() const { return part_fault_; }
+  const std::optional<DecodeError>& part_error() const { return part_error_; }
 
  private:
   Decoded<void> inflate(ByteView body, unsigned depth) {
@@ -55,15 +55,15 @@ class Unwrapper {
   Decoded<void> open_compound(ByteView body, unsigned depth) {
     base::ByteReader lengths(body);
     const auto count = lengths.u8();
-    if (!count) return Failure(Fault::truncated);
+    if (!count) return Failure(DecodeError::truncated);
     const auto table = lengths.raw(std::size_t{2} * *count);
-    if (!table) return Failure(Fault::truncated);
+    if (!table) return Failure(DecodeError::truncated);
     base::ByteReader parts(lengths.rest());
     base::ByteReader sizes(*table);
     for (unsigned i = 0; i < *count; ++i) {
       const auto part = parts.raw(*sizes.u16());
       if (!part) {
-        lose(*count - i, Fault::truncated);
+        lose(*count - i, DecodeError::truncated);
         return {};
       }
       if (const auto result = unwrap(*part, depth + 1); !result) lose(1, result.error());
@@ -71,23 +71,23 @@ class Unwrapper {
     return {};
   }
 
-  void lose(unsigned parts, Fault fault) {
-    out_->faulty_parts += parts;
-    if (!part_fault_) part_fault_ = fault;
+  void lose(unsigned parts, DecodeError error) {
+    out_->malformed_parts += parts;
+    if (!part_error_) part_error_ = error;
   }
 
   const Envelope* envelope_;
   OpenedDatagram* out_;
   std::size_t inflated_left_;
-  std::optional<Fault> part_fault_;
+  std::optional<DecodeError> part_error_;
 };
 
 Decoded<void> open_packet(const Envelope& envelope, ByteView datagram, OpenedDatagram& out) {
   const auto label = check_label(envelope, datagram);
   if (!label) return Failure(label.error());
-  if (!label->whole) return Failure(Fault::truncated);
+  if (!label->whole) return Failure(DecodeError::truncated);
   ByteView packet = datagram.subspan(label->bytes);
-  if (packet.empty()) return Failure(Fault::truncated);
+  if (packet.empty()) return Failure(DecodeError::truncated);
 
   if (envelope.pairs != nullptr && is_pair_frame(packet)) {
     const auto sealer = envelope.pairs->open(packet, Binding::datagram, out.plain);
@@ -97,7 +97,7 @@ Decoded<void> open_packet(const Envelope& envelope, ByteView datagram, OpenedDat
     out.sealer = *sealer;
     packet = out.plain;
   } else if (envelope.pairs_only) {
-    return Failure(Fault::not_opened);
+    return Failure(DecodeError::not_opened);
   } else if (!envelope.keyring.empty()) {
     const auto opened = open_sealed(envelope, packet, as_bytes(envelope.label), out.plain);
     if (opened) {
@@ -105,7 +105,7 @@ Decoded<void> open_packet(const Envelope& envelope, ByteView datagram, OpenedDat
       out.key = *opened;
       packet = out.plain;
     } else if (envelope.verify_incoming) {
-      return Failure(looks_sealed(packet) ? opened.error() : Fault::plaintext);
+      return Failure(looks_sealed(packet) ? opened.error() : DecodeError::plaintext);
     }
   }
 
@@ -114,11 +114,11 @@ Decoded<void> open_packet(const Envelope& envelope, ByteView datagram, OpenedDat
     base::ByteReader head(packet.subspan(1));
     const auto expected = head.u32();
     packet = head.rest();
-    if (checksum(packet) != *expected) return Failure(Fault::bad_crc);
+    if (checksum(packet) != *expected) return Failure(DecodeError::bad_crc);
   }
   Unwrapper unwrapper(envelope, out);
   auto result = unwrapper.unwrap(packet, 0);
-  if (result && out.messages.empty() && unwrapper.part_fault()) return Failure(*unwrapper.part_fault());
+  if (result && out.messages.empty() && unwrapper.part_error()) return Failure(*unwrapper.part_error());
   return result;
 }
 
@@ -148,7 +148,7 @@ Decoded<void> open_datagram(const Envelope& envelope, ByteView datagram, OpenedD
   out.messages.clear();
   out.sealed = false;
   out.sealer = {};
-  out.faulty_parts = 0;
+  out.malformed_parts = 0;
   out.inflated_used = 0;
   auto result = open_packet(envelope, datagram, out);
   if (!result) out.messages.clear();

@@ -13,7 +13,7 @@
 #include "base/byte_io.h"
 #include "hearsay/aead.h"
 #include "hearsay/bytes.h"
-#include "wire/fault.h"
+#include "wire/decode_error.h"
 #include "wire/inflation_budget.h"
 #include "wire/memberlist.h"
 #include "wire/pair_frame.h"
@@ -117,7 +117,7 @@ struct OpenedDatagram {
   std::size_t key = 0;             // ... with the key of this number
   Sealer sealer;
   // Parts that could not be unwrapped while others could (a truncated compound).
-  std::uint32_t faulty_parts = 0;
+  std::uint32_t malformed_parts = 0;
 
   // Memory of open_datagram.
   Bytes plain;
@@ -125,7 +125,7 @@ struct OpenedDatagram {
   std::size_t inflated_used = 0;
 };
 // Removes label, encryption, checksum, compression and compounds. At most kCompoundPartsMax messages are kept; the
-// rest counts as faulty. With keys and !verify_incoming, a datagram that no key opens is taken for plaintext.
+// rest counts as malformed. With keys and !verify_incoming, a datagram that no key opens is taken for plaintext.
 // After an error, `out.messages` is empty.
 Decoded<void> open_datagram(const Envelope& envelope, ByteView datagram, OpenedDatagram& out);
 
@@ -176,7 +176,7 @@ class StreamOpener {
   Binding binding_ = Binding::request;
   Sealer sealer_;
   std::size_t key_ = 0;
-  std::optional<Fault> fault_;
+  std::optional<DecodeError> error_;
   std::size_t label_bytes_ = 0;
   StreamScan scan_;
   Bytes raw_;

@@ -18,17 +18,17 @@ Bytes associated_data(const Envelope& envelope, ByteView frame_head) {
 }  // namespace
 
 Decoded<ByteView> StreamOpener::feed(const Envelope& envelope, ByteView arrived) {
-  if (fault_) return Failure(*fault_);
+  if (error_) return Failure(*error_);
   if (done_) return ByteView();
   // A frame of the largest size still has a label and a frame head.
   const std::size_t bytes_max = envelope.stream_bytes_max + 2 + envelope.label.size() + kFrameHeadBytes;
   auto result = [&]() -> Decoded<ByteView> {
-    if (arrived.size() > bytes_max - raw_.size()) return Failure(Fault::too_large);
+    if (arrived.size() > bytes_max - raw_.size()) return Failure(DecodeError::too_large);
     raw_.insert(raw_.end(), arrived.begin(), arrived.end());
     return advance(envelope);
   }();
   if (!result) {
-    fault_ = result.error();
+    error_ = result.error();
     raw_ = Bytes();
     plain_ = Bytes();
     inflated_ = Bytes();
@@ -45,7 +45,7 @@ Decoded<ByteView> StreamOpener::advance(const Envelope& envelope) {
       if (!label->whole) return ByteView();
       label_bytes_ = label->bytes;
     } else if (raw_[0] == static_cast<std::uint8_t>(Type::label)) {
-      return Failure(Fault::wrong_label);
+      return Failure(DecodeError::wrong_label);
     }
     label_seen_ = true;
   }
@@ -54,15 +54,15 @@ Decoded<ByteView> StreamOpener::advance(const Envelope& envelope) {
 
   if (inner[0] != static_cast<std::uint8_t>(Type::encrypted)) {
     if (envelope.pairs_only || (!envelope.keyring.empty() && envelope.verify_incoming))
-      return Failure(Fault::plaintext);
+      return Failure(DecodeError::plaintext);
     return whole_message(envelope, inner, envelope.stream_bytes_max);
   }
-  if (envelope.keyring.empty() && envelope.pairs == nullptr) return Failure(Fault::not_opened);
+  if (envelope.keyring.empty() && envelope.pairs == nullptr) return Failure(DecodeError::not_opened);
   base::ByteReader in(inner.subspan(1));
   const auto length = in.u32();
   if (!length) return ByteView();
-  if (*length > envelope.stream_bytes_max) return Failure(Fault::too_large);
-  if (*length < kSealedBytesMin) return Failure(Fault::malformed);
+  if (*length > envelope.stream_bytes_max) return Failure(DecodeError::too_large);
+  if (*length < kSealedBytesMin) return Failure(DecodeError::malformed);
   const auto frame = in.raw(*length);
   if (!frame) return ByteView();
   if (const auto opened = open(envelope, inner.first(kFrameHeadBytes), *frame); !opened)
@@ -70,7 +70,7 @@ Decoded<ByteView> StreamOpener::advance(const Envelope& envelope) {
   sealed_ = !clear_;
   raw_ = Bytes();
   auto message = whole_message(envelope, plain_, envelope.stream_bytes_max);
-  if (message && message->empty()) return Failure(Fault::truncated);
+  if (message && message->empty()) return Failure(DecodeError::truncated);
   return message;
 }
 
@@ -83,7 +83,7 @@ Decoded<void> StreamOpener::open(const Envelope& envelope, ByteView head, ByteVi
   }
   if (is_pair_frame(frame) && envelope.pairs != nullptr)
     return envelope.pairs->open(frame, binding_, plain_).map([this](const Sealer& sealer) { sealer_ = sealer; });
-  if (envelope.pairs_only) return Failure(Fault::not_opened);
+  if (envelope.pairs_only) return Failure(DecodeError::not_opened);
   return open_sealed(envelope, frame, associated_data(envelope, head), plain_).map([this](std::size_t key) {
     key_ = key;
   });
@@ -95,14 +95,14 @@ Decoded<ByteView> StreamOpener::whole_message(const Envelope& envelope, ByteView
   if (*size == 0) return ByteView();
   message = message.first(*size);
   if (message[0] == static_cast<std::uint8_t>(Type::compressed)) {
-    if (!inflated_.empty()) return Failure(Fault::unexpected);  // compressed twice
+    if (!inflated_.empty()) return Failure(DecodeError::unexpected);  // compressed twice
     const auto result = inflate_message(envelope, message.subspan(1), envelope.inflated_bytes_max, inflated_);
     if (!result) return Failure(result.error());
     raw_ = Bytes();
     plain_ = Bytes();
     scan_ = {};
     const auto inner = whole_message(envelope, inflated_, envelope.inflated_bytes_max);
-    if (inner && inner->empty()) return Failure(Fault::truncated);
+    if (inner && inner->empty()) return Failure(DecodeError::truncated);
     return inner;
   }
   done_ = true;

@@ -126,7 +126,7 @@ TEST(Datagram, all_key_sizes_and_both_versions_of_memberlist_0_6_0_are_opened) {
     const Bytes datagram = labelled ? joined({from_hex("f4086d792d6c6162656c"), row}) : row;
     EXPECT_EQ(w.open(datagram), Messages{to_hex(memberlist_rows().at("ping-full"))}) << name;
     Wrapping other(labelled ? "my-label" : "", {counting_key(key_bytes, 1)});
-    EXPECT_EQ(other.open(datagram).error(), Fault::not_opened) << name;
+    EXPECT_EQ(other.open(datagram).error(), DecodeError::not_opened) << name;
   }
   EXPECT_EQ(seen, 12u);
 }
@@ -135,20 +135,20 @@ TEST(Datagram, the_wrong_label_or_none_is_refused) {
   const Bytes& ack = rows().at("ack");
   Wrapping none;
   Wrapping blue("blue");
-  EXPECT_EQ(blue.open(ack).error(), Fault::wrong_label);
-  EXPECT_EQ(none.open(blue.datagram({ack})).error(), Fault::wrong_label);
-  EXPECT_EQ(blue.open(Wrapping("blur").datagram({ack})).error(), Fault::wrong_label);
-  EXPECT_EQ(blue.open(joined({from_hex("f400"), ack})).error(), Fault::malformed);
-  EXPECT_EQ(blue.open(from_hex("f404626c")).error(), Fault::truncated);
-  EXPECT_EQ(blue.open(from_hex("f404626c7565")).error(), Fault::truncated);
-  EXPECT_EQ(none.open({}).error(), Fault::truncated);
+  EXPECT_EQ(blue.open(ack).error(), DecodeError::wrong_label);
+  EXPECT_EQ(none.open(blue.datagram({ack})).error(), DecodeError::wrong_label);
+  EXPECT_EQ(blue.open(Wrapping("blur").datagram({ack})).error(), DecodeError::wrong_label);
+  EXPECT_EQ(blue.open(joined({from_hex("f400"), ack})).error(), DecodeError::malformed);
+  EXPECT_EQ(blue.open(from_hex("f404626c")).error(), DecodeError::truncated);
+  EXPECT_EQ(blue.open(from_hex("f404626c7565")).error(), DecodeError::truncated);
+  EXPECT_EQ(none.open({}).error(), DecodeError::truncated);
 }
 
 TEST(Datagram, with_keys_plaintext_is_refused_unless_it_is_let_in) {
   Wrapping w("", {counting_key(32)});
   const Bytes ping = memberlist_rows().at("ping-full");  // begins like a frame of version 0
-  EXPECT_EQ(w.open(rows().at("ack")).error(), Fault::plaintext);
-  EXPECT_EQ(w.open(ping).error(), Fault::not_opened);
+  EXPECT_EQ(w.open(rows().at("ack")).error(), DecodeError::plaintext);
+  EXPECT_EQ(w.open(ping).error(), DecodeError::not_opened);
   w.envelope.verify_incoming = false;
   EXPECT_EQ(w.open(rows().at("ack")), Messages{to_hex(rows().at("ack"))});
   EXPECT_EQ(w.open(ping), Messages{to_hex(ping)});
@@ -183,22 +183,22 @@ TEST(Datagram, padding_of_version_0_is_checked) {
   for (const int pad : {0, 6, 17, 255}) {
     Bytes bad = nack;
     bad.back() = static_cast<std::uint8_t>(pad);
-    EXPECT_EQ(w.open(sealed(bad)).error(), Fault::malformed) << pad;
+    EXPECT_EQ(w.open(sealed(bad)).error(), DecodeError::malformed) << pad;
   }
-  EXPECT_EQ(w.open(sealed(Bytes(16, 16))).error(), Fault::truncated);  // padding only
+  EXPECT_EQ(w.open(sealed(Bytes(16, 16))).error(), DecodeError::truncated);  // padding only
 }
 
 TEST(Datagram, a_checksum_is_legal_only_at_the_beginning) {
   Wrapping w;
   Bytes bad = rows().at("crc compound");
   bad.back() = static_cast<std::uint8_t>(bad.back() ^ 1u);
-  EXPECT_EQ(w.open(bad).error(), Fault::bad_crc);
+  EXPECT_EQ(w.open(bad).error(), DecodeError::bad_crc);
   // Further in, it is passed on as a message, which no decoder accepts.
   const Bytes inner = w.datagram({rows().at("ack")}, false, true);
   EXPECT_EQ(w.open(w.datagram({inner, rows().at("ack")})), (Messages{to_hex(inner), to_hex(rows().at("ack"))}));
-  EXPECT_EQ(decode_datagram_message(inner).error(), Fault::unexpected);
-  EXPECT_EQ(w.open(from_hex("0c000000")), Messages{"0c000000"});        // too short to be one
-  EXPECT_EQ(w.open(from_hex("0c00000000")).error(), Fault::truncated);  // of nothing
+  EXPECT_EQ(decode_datagram_message(inner).error(), DecodeError::unexpected);
+  EXPECT_EQ(w.open(from_hex("0c000000")), Messages{"0c000000"});              // too short to be one
+  EXPECT_EQ(w.open(from_hex("0c00000000")).error(), DecodeError::truncated);  // of nothing
 }
 
 TEST(Datagram, a_truncated_body_of_a_compound_loses_only_what_is_missing) {
@@ -206,15 +206,15 @@ TEST(Datagram, a_truncated_body_of_a_compound_loses_only_what_is_missing) {
   Bytes cut = w.datagram({rows().at("ack"), rows().at("suspect"), rows().at("nack")});
   cut.resize(cut.size() - rows().at("nack").size() - 1);
   EXPECT_EQ(w.open(cut), Messages{to_hex(rows().at("ack"))});
-  EXPECT_EQ(w.opened.faulty_parts, 2u);
+  EXPECT_EQ(w.opened.malformed_parts, 2u);
   cut.resize(2 + 6 + 3);
-  EXPECT_EQ(w.open(cut).error(), Fault::truncated);
+  EXPECT_EQ(w.open(cut).error(), DecodeError::truncated);
 }
 
 TEST(Datagram, a_short_table_of_lengths_refuses_all) {
   Wrapping w;
-  EXPECT_EQ(w.open(from_hex("07")).error(), Fault::truncated);
-  EXPECT_EQ(w.open(from_hex("0703000100")).error(), Fault::truncated);
+  EXPECT_EQ(w.open(from_hex("07")).error(), DecodeError::truncated);
+  EXPECT_EQ(w.open(from_hex("0703000100")).error(), DecodeError::truncated);
   EXPECT_EQ(w.open(from_hex("0700")), Messages{});
 }
 
@@ -225,11 +225,11 @@ TEST(Datagram, nesting_is_bounded) {
   EXPECT_EQ(w.open(packet)->size(), 1u + kNestingMax);
   packet = w.datagram({packet, rows().at("nack")});
   EXPECT_EQ(w.open(packet)->size(), kNestingMax + 0u);
-  EXPECT_EQ(w.opened.faulty_parts, 1u);
+  EXPECT_EQ(w.opened.malformed_parts, 1u);
   Bytes alone = rows().at("ack");
   for (unsigned depth = 0; depth <= kNestingMax; ++depth)
     alone = joined({from_hex("0701"), {0, static_cast<std::uint8_t>(alone.size())}, alone});
-  EXPECT_EQ(w.open(alone).error(), Fault::too_deep);
+  EXPECT_EQ(w.open(alone).error(), DecodeError::too_deep);
 }
 
 TEST(Datagram, the_number_of_messages_is_bounded) {
@@ -237,7 +237,7 @@ TEST(Datagram, the_number_of_messages_is_bounded) {
   const Bytes full = w.datagram(std::vector<Bytes>(255, rows().at("nack")));
   EXPECT_EQ(w.open(full)->size(), 255u);
   EXPECT_EQ(w.open(w.datagram({full, full}))->size(), 255u);
-  EXPECT_EQ(w.opened.faulty_parts, 255u);
+  EXPECT_EQ(w.opened.malformed_parts, 255u);
 }
 
 TEST(Datagram, what_compressed_parts_inflate_to_is_bounded_together) {
@@ -247,9 +247,9 @@ TEST(Datagram, what_compressed_parts_inflate_to_is_bounded_together) {
   ASSERT_LT(packed.size(), 3000u);
   EXPECT_EQ(w.open(w.datagram({packed, packed}))->size(), 2u);
   EXPECT_EQ(w.open(w.datagram({packed, packed, packed}))->size(), 2u);
-  EXPECT_EQ(w.opened.faulty_parts, 1u);
+  EXPECT_EQ(w.opened.malformed_parts, 1u);
   w.envelope.inflated_bytes_max = 100;
-  EXPECT_EQ(w.open(packed).error(), Fault::too_large);
+  EXPECT_EQ(w.open(packed).error(), DecodeError::too_large);
 }
 
 TEST(Datagram, every_truncation_of_every_vector_is_refused_or_passed_to_the_decoders) {
@@ -326,7 +326,7 @@ RC_GTEST_PROP(Datagram, whatever_is_sealed_opens, ()) {
   const Bytes datagram = w.datagram(messages, *rc::gen::arbitrary<bool>(), *rc::gen::arbitrary<bool>());
   RC_ASSERT(w.open(datagram) == expected);
   RC_ASSERT(w.opened.sealed == !keys.empty());
-  RC_ASSERT(w.opened.faulty_parts == 0u);
+  RC_ASSERT(w.opened.malformed_parts == 0u);
 }
 
 // ---- keys ----
@@ -380,7 +380,7 @@ TEST(Stream, encryption_equals_that_of_peers) {
   EXPECT_TRUE(reply.sealed());
   StreamOpener unlabelled(true);
   EXPECT_EQ(fed_in_pieces(unlabelled, blue.envelope, rows().at("sealed stream v1 aad blue"), 7).error(),
-            Fault::wrong_label);
+            DecodeError::wrong_label);
 }
 
 TEST(Stream, compression_that_makes_more_of_it_is_left_out) {
@@ -459,27 +459,27 @@ TEST(Stream, wrong_wrappings_are_told_apart) {
   Wrapping keyed("", {counting_key(32)});
   keyed.envelope.compression = false;
   const Bytes sealed = keyed.stream(ack, true);
-  const auto fault = [](const Envelope& envelope, const Bytes& bytes, bool from_dialer = true) {
+  const auto error = [](const Envelope& envelope, const Bytes& bytes, bool from_dialer = true) {
     StreamOpener opener(from_dialer);
     return fed_in_pieces(opener, envelope, bytes, 1000).error();
   };
-  EXPECT_EQ(fault(plain.envelope, sealed), Fault::not_opened);
-  EXPECT_EQ(fault(keyed.envelope, ack), Fault::plaintext);
-  EXPECT_EQ(fault(Wrapping("", {counting_key(16)}).envelope, sealed), Fault::not_opened);
-  EXPECT_EQ(fault(Wrapping("blue").envelope, ack), Fault::wrong_label);
-  EXPECT_EQ(fault(plain.envelope, from_hex("f404626c7565")), Fault::wrong_label);
-  EXPECT_EQ(fault(Wrapping("blue").envelope, from_hex("f404626c7565"), false), Fault::wrong_label);
+  EXPECT_EQ(error(plain.envelope, sealed), DecodeError::not_opened);
+  EXPECT_EQ(error(keyed.envelope, ack), DecodeError::plaintext);
+  EXPECT_EQ(error(Wrapping("", {counting_key(16)}).envelope, sealed), DecodeError::not_opened);
+  EXPECT_EQ(error(Wrapping("blue").envelope, ack), DecodeError::wrong_label);
+  EXPECT_EQ(error(plain.envelope, from_hex("f404626c7565")), DecodeError::wrong_label);
+  EXPECT_EQ(error(Wrapping("blue").envelope, from_hex("f404626c7565"), false), DecodeError::wrong_label);
   for (const char* type : {"01", "03", "04", "05", "07", "0b", "0c", "63"}) {
-    EXPECT_EQ(fault(plain.envelope, from_hex(type)), Fault::unexpected) << type;
+    EXPECT_EQ(error(plain.envelope, from_hex(type)), DecodeError::unexpected) << type;
   }
   const auto packed = [](ByteView message) {
     SealScratch scratch;
     return to_bytes(compress_message(message, scratch));
   };
-  EXPECT_EQ(fault(plain.envelope, packed(packed(ack))), Fault::unexpected);
-  EXPECT_EQ(fault(plain.envelope, packed({})), Fault::truncated);
-  EXPECT_EQ(fault(plain.envelope, packed(ByteView(ack).first(5))), Fault::truncated);
-  EXPECT_EQ(fault(keyed.envelope, keyed.stream(ByteView(ack).first(5), true)), Fault::truncated);
+  EXPECT_EQ(error(plain.envelope, packed(packed(ack))), DecodeError::unexpected);
+  EXPECT_EQ(error(plain.envelope, packed({})), DecodeError::truncated);
+  EXPECT_EQ(error(plain.envelope, packed(ByteView(ack).first(5))), DecodeError::truncated);
+  EXPECT_EQ(error(keyed.envelope, keyed.stream(ByteView(ack).first(5), true)), DecodeError::truncated);
   keyed.envelope.verify_incoming = false;
   StreamOpener opener(true);
   EXPECT_EQ(fed_in_pieces(opener, keyed.envelope, ack, 3), to_hex(ack));
@@ -494,9 +494,9 @@ TEST(Stream, lengths_are_not_believed) {
     EXPECT_LE(opener.buffered_bytes(), hex.size() / 2);
     return result;
   };
-  EXPECT_EQ(fed("0a000003e9").error(), Fault::too_large);
-  EXPECT_EQ(fed("0affffffff").error(), Fault::too_large);
-  EXPECT_EQ(fed("0a0000001c").error(), Fault::malformed);
+  EXPECT_EQ(fed("0a000003e9").error(), DecodeError::too_large);
+  EXPECT_EQ(fed("0affffffff").error(), DecodeError::too_large);
+  EXPECT_EQ(fed("0a0000001c").error(), DecodeError::malformed);
   EXPECT_EQ(fed("0a000003e801"), "");
   w.envelope.verify_incoming = false;
   EXPECT_EQ(fed("0683a44a6f696ec3a54e6f646573ce000fffffac5573657253746174654c656e00").value_or("x"), "");
@@ -509,9 +509,9 @@ TEST(Stream, a_stream_that_grows_too_large_is_given_up) {
   const Bytes begin = from_hex("0682a3466f6fdb00ffffff");  // a value of 16 MB
   ASSERT_TRUE(opener.feed(w.envelope, begin));
   for (int i = 0; i < 9; ++i) ASSERT_TRUE(opener.feed(w.envelope, Bytes(100)));
-  EXPECT_EQ(opener.feed(w.envelope, Bytes(100)).error(), Fault::too_large);
+  EXPECT_EQ(opener.feed(w.envelope, Bytes(100)).error(), DecodeError::too_large);
   EXPECT_EQ(opener.buffered_bytes(), 0u);
-  EXPECT_EQ(opener.feed(w.envelope, Bytes(1)).error(), Fault::too_large);  // for good
+  EXPECT_EQ(opener.feed(w.envelope, Bytes(1)).error(), DecodeError::too_large);  // for good
 }
 
 TEST(Stream, what_cost_its_sender_nothing_is_inflated_only_now_and_then) {
@@ -551,7 +551,7 @@ TEST(Stream, what_it_inflates_to_is_bounded) {
   const Bytes stream = w.stream(user, true);
   w.envelope.inflated_bytes_max = 5000;
   StreamOpener opener(true);
-  EXPECT_EQ(opener.feed(w.envelope, stream).error(), Fault::too_large);
+  EXPECT_EQ(opener.feed(w.envelope, stream).error(), DecodeError::too_large);
 }
 
 }  // namespace

@@ -11,8 +11,8 @@ namespace hearsay::wire {
 Decoded<std::string_view> read_name(base::ByteReader& in) {
   const auto size = in.u8();
   const auto text = size ? in.raw(*size) : std::nullopt;
-  if (!text) return Failure(Fault::truncated);
-  if (text->size() > kNameBytesMax) return Failure(Fault::too_large);
+  if (!text) return Failure(DecodeError::truncated);
+  if (text->size() > kNameBytesMax) return Failure(DecodeError::too_large);
   return as_text(*text);
 }
 
@@ -58,12 +58,12 @@ Decoded<TableSummary> decode_table_summary(ByteView bytes) {
   base::ByteReader in(bytes);
   const auto hash = in.u64();
   const auto count = hash ? in.u16() : std::nullopt;
-  if (!count) return Failure(Fault::truncated);
-  if (*count > kSummaryFailedMax) return Failure(Fault::too_large);
+  if (!count) return Failure(DecodeError::truncated);
+  if (*count > kSummaryFailedMax) return Failure(DecodeError::too_large);
   TableSummary summary{*hash, {}};
   for (unsigned i = 0; i < *count; ++i) {
     const auto name = in.u32();
-    if (!name) return Failure(Fault::truncated);
+    if (!name) return Failure(DecodeError::truncated);
     summary.failed.push_back(*name);
   }
   return summary;
@@ -102,14 +102,14 @@ std::optional<std::uint32_t> cluster_said(ByteView message) {
 }
 
 Decoded<Extension> decode_extension(ByteView bytes) {
-  if (bytes.size() < kExtensionBytes) return Failure(Fault::truncated);
+  if (bytes.size() < kExtensionBytes) return Failure(DecodeError::truncated);
   base::ByteReader in(bytes);
   Extension extension;
   extension.version = *in.u8();
   extension.features = *in.u8();
   extension.run_id = *in.u32();
   extension.view_hash = *in.u64();
-  if (extension.version == 0) return Failure(Fault::malformed);
+  if (extension.version == 0) return Failure(DecodeError::malformed);
   return extension;
 }
 
@@ -121,7 +121,7 @@ ShortExtension shorten(ByteView extension) {
 
 Decoded<Extension> decode_extension(ByteView bytes, bool is_short) {
   if (!is_short) return decode_extension(bytes);
-  if (bytes.size() < sizeof(ShortExtension)) return Failure(Fault::truncated);
+  if (bytes.size() < sizeof(ShortExtension)) return Failure(DecodeError::truncated);
   return Extension{.features = bytes[0], .view_hash = base::load_big<std::uint64_t>(bytes.data() + 1)};
 }
 
@@ -142,8 +142,8 @@ Decoded<ViewPull> decode_view_pull(ByteView body) {
   const auto name_bytes = in.u8();
   const auto name = name_bytes ? in.raw(*name_bytes) : std::nullopt;
   const auto count = name ? in.u16() : std::nullopt;
-  if (!count) return Failure(Fault::truncated);
-  if (*count > kViewEntriesMax) return Failure(Fault::too_large);
+  if (!count) return Failure(DecodeError::truncated);
+  if (*count > kViewEntriesMax) return Failure(DecodeError::too_large);
   ViewPull message;
   message.sender = as_text(*name);
   message.entries.reserve(*count);
@@ -151,8 +151,8 @@ Decoded<ViewPull> decode_view_pull(ByteView body) {
     const auto hash = in.u32();
     const auto incarnation = in.u32();
     const auto verdict = in.u8();
-    if (!hash || !incarnation || !verdict) return Failure(Fault::truncated);
-    if (*verdict > 2) return Failure(Fault::malformed);
+    if (!hash || !incarnation || !verdict) return Failure(DecodeError::truncated);
+    if (*verdict > 2) return Failure(DecodeError::malformed);
     message.entries.push_back({*hash, Incarnation{*incarnation}, *verdict});
   }
   return message;
@@ -168,7 +168,7 @@ void encode(ByteWriter& out, const EvidenceRequest& message) {
 Decoded<EvidenceRequest> decode_evidence_request(ByteView body) {
   base::ByteReader in(body);
   const auto number = in.u32();
-  if (!number) return Failure(Fault::truncated);
+  if (!number) return Failure(DecodeError::truncated);
   const auto sender = read_name(in);
   if (!sender) return Failure(sender.error());
   const auto subject = read_name(in);
@@ -202,14 +202,14 @@ Decoded<EvidenceAnswer> decode_evidence(ByteView body) {
   base::ByteReader in(body);
   EvidenceAnswer message;
   const auto number = in.u32();
-  if (!number) return Failure(Fault::truncated);
+  if (!number) return Failure(DecodeError::truncated);
   message.number = *number;
   const auto sender = read_name(in);
   if (!sender) return Failure(sender.error());
   message.sender = *sender;
   const auto what = in.u8();
-  if (!what) return Failure(Fault::truncated);
-  if (*what > static_cast<std::uint8_t>(EvidenceAnswer::What::failed)) return Failure(Fault::malformed);
+  if (!what) return Failure(DecodeError::truncated);
+  if (*what > static_cast<std::uint8_t>(EvidenceAnswer::What::failed)) return Failure(DecodeError::malformed);
   message.what = static_cast<EvidenceAnswer::What>(*what);
   if (message.what == EvidenceAnswer::What::none) return message;
   const auto source = in.u8();
@@ -221,9 +221,9 @@ Decoded<EvidenceAnswer> decode_evidence(ByteView body) {
   const auto stream = in.u8();
   const auto health = in.u8();
   const auto silent = in.u32();
-  if (!silent) return Failure(Fault::truncated);
+  if (!silent) return Failure(DecodeError::truncated);
   if (*source > static_cast<std::uint8_t>(EvidenceAnswer::Source::push_pull) || *stream > 1)
-    return Failure(Fault::malformed);
+    return Failure(DecodeError::malformed);
   message.source = static_cast<EvidenceAnswer::Source>(*source);
   message.incarnation = Incarnation{*incarnation};
   message.age_ms = *age;
@@ -237,8 +237,8 @@ Decoded<EvidenceAnswer> decode_evidence(ByteView body) {
   if (!accuser) return Failure(accuser.error());
   message.accuser = *accuser;
   const auto helpers = in.u8();
-  if (!helpers) return Failure(Fault::truncated);
-  if (*helpers > kHelpersToldMax) return Failure(Fault::too_large);
+  if (!helpers) return Failure(DecodeError::truncated);
+  if (*helpers > kHelpersToldMax) return Failure(DecodeError::too_large);
   for (unsigned i = 0; i < *helpers; ++i) {
     const auto helper = read_name(in);
     if (!helper) return Failure(helper.error());

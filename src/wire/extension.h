@@ -12,7 +12,7 @@
 
 #include "base/byte_io.h"
 #include "hearsay/ids.h"
-#include "wire/fault.h"
+#include "wire/decode_error.h"
 
 namespace hearsay::wire {
 
@@ -118,6 +118,7 @@ enum class HearsayType : std::uint8_t {
   identity_hello = 68,
   identity_offers = 69,
   identity_coming_role = 70,
+  rollout_departures = 72,  // rollouts.h
   // Serf's messages that a service handles, as Serf's type + 0xf0. They are never sent in this form.
   serf_user_event = 0xf3,
   serf_query = 0xf4,

@@ -4,6 +4,7 @@
 
 #include "base/rng.h"
 #include "hearsay/config.h"
+#include "support/encoded.h"
 #include "wire/announcements.h"
 #include "wire/memberlist.h"
 #include "wire/messages.h"
@@ -105,17 +106,15 @@ TEST(ViewPull, truncations_and_absurd_counts_are_refused) {
   }
   Bytes many = body;
   many[3] = 0xff;
-  EXPECT_EQ(decode_view_pull(many).error(), Fault::too_large);
+  EXPECT_EQ(decode_view_pull(many).error(), DecodeError::too_large);
   Bytes odd = body;
   odd.back() = 3;
-  EXPECT_EQ(decode_view_pull(odd).error(), Fault::malformed);
+  EXPECT_EQ(decode_view_pull(odd).error(), DecodeError::malformed);
 }
 
 template <class Message>
 Bytes evidence_body(const Message& message) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  encode(out, message);
+  const Bytes bytes = tests::encoded(message);
   return Bytes(bytes.begin() + 3, bytes.end());
 }
 
@@ -204,11 +203,11 @@ TEST(Evidence, unknown_words_and_long_names_are_refused) {
   for (const auto& [at, value] : {std::pair{what, 4}, {what + 1, 4}, {what + 13, 2}}) {
     Bytes odd = body;
     odd[at] = static_cast<std::uint8_t>(value);
-    EXPECT_EQ(decode_evidence(odd).error(), Fault::malformed) << at;
+    EXPECT_EQ(decode_evidence(odd).error(), DecodeError::malformed) << at;
   }
   Bytes many = evidence_body(EvidenceRequest{1, kLongName, "n7"});
   many[4] = kNameBytesMax + 1;
-  EXPECT_EQ(decode_evidence_request(many).error(), Fault::too_large);
+  EXPECT_EQ(decode_evidence_request(many).error(), DecodeError::too_large);
 }
 
 TEST(RumorIds, they_are_read_back_and_their_count_must_be_true) {

@@ -69,12 +69,12 @@ struct FileMessageWriter {
 Decoded<FileMessage> read_file_hello(base::ByteReader& in) {
   FileHello hello;
   const auto file = in.raw(hello.file.size());
-  if (!file) return Failure(Fault::truncated);
+  if (!file) return Failure(DecodeError::truncated);
   std::ranges::copy(*file, hello.file.begin());
   for (std::string* text : {&hello.sender, &hello.label}) {
     const auto length = in.u8();
     const auto bytes = length ? in.raw(*length) : std::nullopt;
-    if (!bytes) return Failure(Fault::truncated);
+    if (!bytes) return Failure(DecodeError::truncated);
     *text = as_text(*bytes);
   }
   return FileMessage(std::move(hello));
@@ -83,20 +83,20 @@ Decoded<FileMessage> read_file_hello(base::ByteReader& in) {
 Decoded<FileMessage> read_file_data(base::ByteReader& in) {
   const auto piece = in.u32();
   const auto offset = in.u32();
-  if (!piece || !offset) return Failure(Fault::truncated);
-  if (in.empty()) return Failure(Fault::malformed);
+  if (!piece || !offset) return Failure(DecodeError::truncated);
+  if (in.empty()) return Failure(DecodeError::malformed);
   return FileMessage(FileData{*piece, *offset, in.rest()});
 }
 
 Decoded<FileMessage> read_file_chunks(base::ByteReader& in) {
   const auto piece = in.u32();
-  if (!piece || in.empty()) return Failure(Fault::truncated);
+  if (!piece || in.empty()) return Failure(DecodeError::truncated);
   FileChunks list{*piece};
   while (!in.empty()) {
     const auto size = in.u16();
     const auto fingerprint = in.u64();
-    if (!size || !fingerprint) return Failure(Fault::truncated);
-    if (*size == 0 || list.chunks.size() == kFileChunksMax) return Failure(Fault::malformed);
+    if (!size || !fingerprint) return Failure(DecodeError::truncated);
+    if (*size == 0 || list.chunks.size() == kFileChunksMax) return Failure(DecodeError::malformed);
     list.chunks.push_back({*size, *fingerprint});
   }
   return FileMessage(std::move(list));
@@ -104,14 +104,14 @@ Decoded<FileMessage> read_file_chunks(base::ByteReader& in) {
 
 Decoded<FileMessage> read_file_ranges(base::ByteReader& in) {
   const auto piece = in.u32();
-  if (!piece || in.empty()) return Failure(Fault::truncated);
+  if (!piece || in.empty()) return Failure(DecodeError::truncated);
   FileRequest request{*piece};
   for (std::uint32_t end = 0; !in.empty();) {
     const auto offset = in.u32();
     const auto size = in.u32();
-    if (!offset || !size) return Failure(Fault::truncated);
+    if (!offset || !size) return Failure(DecodeError::truncated);
     if (*offset < end || *size == 0 || *size > UINT32_MAX - *offset || request.ranges.size() == kFileChunksMax)
-      return Failure(Fault::malformed);
+      return Failure(DecodeError::malformed);
     request.ranges.push_back({*offset, *size});
     end = *offset + *size;
   }
@@ -121,7 +121,7 @@ Decoded<FileMessage> read_file_ranges(base::ByteReader& in) {
 template <class Message>
 Decoded<FileMessage> read_about_piece(base::ByteReader& in) {
   const auto piece = in.u32();
-  if (!piece) return Failure(Fault::truncated);
+  if (!piece) return Failure(DecodeError::truncated);
   return FileMessage(Message{*piece});
 }
 
@@ -130,10 +130,10 @@ Decoded<FileMessage> read_about_piece(base::ByteReader& in) {
 void encode(base::ByteWriter& out, const FileMessage& message) { std::visit(FileMessageWriter{out}, message); }
 
 Decoded<FileMessage> decode_file_message(ByteView bytes) {
-  if (bytes.size() > kFileMessageBytesMax) return Failure(Fault::too_large);
+  if (bytes.size() > kFileMessageBytesMax) return Failure(DecodeError::too_large);
   base::ByteReader in(bytes);
   const auto type = in.u8();
-  if (!type) return Failure(Fault::truncated);
+  if (!type) return Failure(DecodeError::truncated);
   switch (static_cast<FileType>(*type)) {
     case FileType::hello:
       return read_file_hello(in);
@@ -158,7 +158,7 @@ Decoded<FileMessage> decode_file_message(ByteView bytes) {
     case FileType::ranges_request:
       return read_file_ranges(in);
   }
-  return Failure(Fault::unexpected);
+  return Failure(DecodeError::unexpected);
 }
 
 }  // namespace hearsay::wire

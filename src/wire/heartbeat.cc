@@ -20,7 +20,9 @@ enum class Section : std::uint8_t {
   settled = 7,
   forgotten = 8,
   addressee = 9,
-  cluster = 10
+  cluster = 10,
+  failed = 11,
+  forgotten_left = 12
 };
 constexpr std::uint8_t kHasFacts = 1;
 constexpr std::uint8_t kLeft = 2;
@@ -59,6 +61,13 @@ void section(ByteWriter& out, Section kind, Write write_it) {
     out.out()[gap + static_cast<std::size_t>(i)] = static_cast<std::uint8_t>(bytes >> (24 - 8 * i));
 }
 
+void write_member_names(ByteWriter& out, Section kind, const std::vector<std::string_view>& names) {
+  if (names.empty()) return;
+  section(out, kind, [&] {
+    for (const std::string_view name : names) write_bounded_name(out, name);
+  });
+}
+
 void write_opinions(ByteWriter& out, const Heartbeat& message, Section kind) {
   const bool settled = kind == Section::settled;
   if (std::ranges::count(message.opinions, settled, &Opinion::settled) == 0) return;
@@ -85,11 +94,8 @@ void write_payload(ByteWriter& out, const Heartbeat& message) {
       for (const auto& entry : message.entries) write(out, entry);
     });
   }
-  if (!message.wants.empty()) {
-    section(out, Section::wants, [&] {
-      for (const auto want : message.wants) write_bounded_name(out, want);
-    });
-  }
+  write_member_names(out, Section::wants, message.wants);
+  write_member_names(out, Section::failed, message.failed);
   write_opinions(out, message, Section::opinions);
   write_opinions(out, message, Section::settled);
   if (!message.reason.empty())
@@ -105,13 +111,17 @@ void write_payload(ByteWriter& out, const Heartbeat& message) {
       out.u32(member.generation.value);
     }
   });
+  if (std::ranges::none_of(message.forgotten, &ForgottenMember::has_left)) return;
+  section(out, Section::forgotten_left, [&] {
+    for (const auto& member : message.forgotten) out.u8(member.has_left ? 1 : 0);
+  });
 }
 
-// After a fault, reads as if nothing were left. The fault is checked at the end.
+// After an error, reads as if nothing were left. The error is checked at the end.
 class Reader {
  public:
   explicit Reader(ByteView bytes) : in_(bytes) {}
-  bool more() const { return !fault_ && !in_.empty(); }
+  bool more() const { return !error_ && !in_.empty(); }
   std::uint8_t u8() { return take(in_.u8()); }
   std::uint16_t u16() { return take(in_.u16()); }
   std::uint32_t u32() { return take(in_.u32()); }
@@ -119,30 +129,30 @@ class Reader {
   ByteView raw(std::size_t count) { return take(in_.raw(count)); }
   std::string_view name() {
     const std::size_t size = u8();
-    if (size > kNameBytesMax) fail(Fault::too_large);
-    if (size == 0) fail(Fault::malformed);
+    if (size > kNameBytesMax) fail(DecodeError::too_large);
+    if (size == 0) fail(DecodeError::malformed);
     return as_text(raw(size));
   }
-  void fail(Fault fault) {
-    if (!fault_) fault_ = fault;
+  void fail(DecodeError error) {
+    if (!error_) error_ = error;
   }
-  std::optional<Fault> fault() const { return fault_; }
+  std::optional<DecodeError> error() const { return error_; }
 
  private:
   template <class T>
   T take(const std::optional<T>& value) {
-    if (value && !fault_) return *value;
-    fail(Fault::truncated);
+    if (value && !error_) return *value;
+    fail(DecodeError::truncated);
     return {};
   }
   base::ByteReader in_;
-  std::optional<Fault> fault_;
+  std::optional<DecodeError> error_;
 };
 
 HeartbeatEntry read_entry(Reader& in) {
   HeartbeatEntry entry;
   const std::uint8_t flags = in.u8();
-  if ((flags & ~(kHasFacts | kLeft)) != 0) in.fail(Fault::malformed);
+  if ((flags & ~(kHasFacts | kLeft)) != 0) in.fail(DecodeError::malformed);
   entry.left = (flags & kLeft) != 0;
   entry.has_facts = (flags & kHasFacts) != 0;
   entry.name = in.name();
@@ -151,12 +161,12 @@ HeartbeatEntry read_entry(Reader& in) {
   entry.facts = in.u32();
   if (!entry.has_facts) return entry;
   const std::size_t addr_bytes = in.u8();
-  if (addr_bytes != 4 && addr_bytes != 16) in.fail(Fault::malformed);
+  if (addr_bytes != 4 && addr_bytes != 16) in.fail(DecodeError::malformed);
   entry.addr = in.raw(addr_bytes);
   entry.port = in.u16();
   entry.vsn = in.raw(kVersionsBytes);
   const std::size_t meta_bytes = in.u16();
-  if (meta_bytes > kMetaBytesMax) in.fail(Fault::too_large);
+  if (meta_bytes > kMetaBytesMax) in.fail(DecodeError::too_large);
   entry.meta = in.raw(meta_bytes);
   return entry;
 }
@@ -201,7 +211,7 @@ Decoded<void> decode_heartbeat(ByteView body, Heartbeat& into) {
   into.clear();
   Reader in(body);
   into.version = in.u8();
-  if (!in.fault() && into.version == 0) in.fail(Fault::malformed);
+  if (!in.error() && into.version == 0) in.fail(DecodeError::malformed);
   into.sender = in.name();
   into.generation = Incarnation{in.u32()};
   into.sequence = in.u64();
@@ -209,7 +219,7 @@ Decoded<void> decode_heartbeat(ByteView body, Heartbeat& into) {
     const auto kind = static_cast<Section>(in.u8());
     const std::size_t bytes = in.u32();
     Reader part(in.raw(bytes));
-    if (in.fault()) break;
+    if (in.error()) break;
     switch (kind) {
       case Section::entries:
         while (part.more()) into.entries.push_back(read_entry(part));
@@ -217,12 +227,15 @@ Decoded<void> decode_heartbeat(ByteView body, Heartbeat& into) {
       case Section::wants:
         while (part.more()) into.wants.push_back(part.name());
         break;
+      case Section::failed:
+        while (part.more()) into.failed.push_back(part.name());
+        break;
       case Section::opinions:
       case Section::settled:
         while (part.more()) into.opinions.push_back(read_opinion(part, kind == Section::settled));
         break;
       case Section::reason:
-        if (bytes > kHeartbeatReasonMax) part.fail(Fault::too_large);
+        if (bytes > kHeartbeatReasonMax) part.fail(DecodeError::too_large);
         into.reason = as_text(part.raw(std::min(bytes, kHeartbeatReasonMax)));
         break;
       case Section::settings:
@@ -233,8 +246,12 @@ Decoded<void> decode_heartbeat(ByteView body, Heartbeat& into) {
         break;
       case Section::addressee:
       case Section::cluster:
-        if (bytes > kNameBytesMax) part.fail(Fault::too_large);
+        if (bytes > kNameBytesMax) part.fail(DecodeError::too_large);
         (kind == Section::cluster ? into.cluster : into.addressee) = as_text(part.raw(bytes));
+        break;
+      case Section::forgotten_left:
+        for (std::size_t i = 0; i < into.forgotten.size() && part.more(); ++i)
+          into.forgotten[i].has_left = part.u8() != 0;
         break;
       case Section::forgotten:
         while (part.more()) {
@@ -243,9 +260,9 @@ Decoded<void> decode_heartbeat(ByteView body, Heartbeat& into) {
         }
         break;
     }
-    if (part.fault()) in.fail(*part.fault());
+    if (part.error()) in.fail(*part.error());
   }
-  if (in.fault()) return Failure(*in.fault());
+  if (in.error()) return Failure(*in.error());
   return {};
 }
 

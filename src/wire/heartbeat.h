@@ -52,8 +52,9 @@ inline std::size_t encoded_bytes(const Opinion& opinion) {
 struct ForgottenMember {
   std::string_view name;
   Incarnation generation;
+  bool has_left = false;  // and not failed. Section 12 has this as a byte for each member, unless all are 0.
 };
-inline std::size_t encoded_bytes(const ForgottenMember& member) { return 1 + member.name.size() + 4; }
+inline std::size_t encoded_bytes(const ForgottenMember& member) { return 1 + member.name.size() + 4 + 1; }
 
 struct Heartbeat {
   HearsayType type = HearsayType::beats;
@@ -79,6 +80,8 @@ struct Heartbeat {
   // Section 9: the only node that may answer, empty: any; section 10: the sender's cluster (join_request).
   std::string_view addressee{};
   std::string_view cluster{};
+  // Section 11: the members that the sender lists as failed (join_reply).
+  std::vector<std::string_view> failed{};
 
   // Empties all sections; vectors keep their capacity.
   void clear() {
@@ -86,6 +89,7 @@ struct Heartbeat {
     wants.clear();
     opinions.clear();
     forgotten.clear();
+    failed.clear();
     reason = addressee = cluster = {};
     interval_ms = 0;
     number = 0;

@@ -96,25 +96,25 @@ TEST(HeartbeatWire, what_is_cut_or_wrong_is_refused) {
   for (std::size_t size = 0; size < body.size(); ++size)
     readable += decode_heartbeat(body.first(size), back) ? 1 : 0;
   EXPECT_EQ(readable, 7) << "a message may end between two sections, and nowhere else";
-  const auto fault_of = [&](Heartbeat message) {
+  const auto error_of = [&](Heartbeat message) {
     const Bytes bytes = bytes_of(message);
     const auto read = decode_heartbeat(ByteView(bytes).subspan(3), back);
     return read ? std::string("none") : std::string(name_of(read.error()));
   };
   Heartbeat message = example();
   message.version = 0;
-  EXPECT_EQ(fault_of(message), name_of(Fault::malformed));
+  EXPECT_EQ(error_of(message), name_of(DecodeError::malformed));
   message = example();
   message.sender = "";
-  EXPECT_EQ(fault_of(message), name_of(Fault::malformed));
+  EXPECT_EQ(error_of(message), name_of(DecodeError::malformed));
   message = example();
   const Bytes five(5, 1);
   message.entries[1].addr = five;
-  EXPECT_EQ(fault_of(message), name_of(Fault::malformed));
+  EXPECT_EQ(error_of(message), name_of(DecodeError::malformed));
   message = example();
   const Bytes large(kMetaBytesMax + 1, 1);
   message.entries[1].meta = large;
-  EXPECT_EQ(fault_of(message), name_of(Fault::too_large));
+  EXPECT_EQ(error_of(message), name_of(DecodeError::too_large));
 }
 
 TEST(HeartbeatWire, a_line_of_text_tells_what_it_is) {

@@ -2,13 +2,11 @@
 
 #include <algorithm>
 
+#include "base/hex.h"
+
 namespace hearsay::wire {
 
-std::string id_text(std::uint64_t id) {
-  std::string text;
-  for (int shift = 60; shift >= 0; shift -= 4) text += "0123456789abcdef"[id >> shift & 15];
-  return text;
-}
+std::string id_text(std::uint64_t id) { return base::to_hex(id); }
 
 ByteView proof_in_meta(ByteView meta) {
   const std::size_t bytes = kFactsMark.size() + kProofBytes;
@@ -57,7 +55,7 @@ void write_plain_address(ByteWriter& out, const Address& address) {
 Address read_plain_address(CheckedReader& in) {
   const ByteView ip = in.raw(in.u8());
   const Address address = Address::from_ip(ip, in.u16());
-  in.require(address.valid(), Fault::malformed);
+  in.require(address.valid(), DecodeError::malformed);
   return address;
 }
 
@@ -67,7 +65,7 @@ void write_wall_time(ByteWriter& out, WallTime time) {
 
 WallTime read_wall_time(CheckedReader& in) {
   const auto count = static_cast<std::int64_t>(in.u64());
-  in.require(count >= 0, Fault::malformed);  // so that differences of times cannot overflow
+  in.require(count >= 0, DecodeError::malformed);  // so that differences of times cannot overflow
   return WallTime(Duration(count));
 }
 

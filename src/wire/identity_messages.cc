@@ -40,7 +40,7 @@ Bytes encode_fields(const IdentityFields& fields) {
 
 std::string_view read_sentence(CheckedReader& in) {
   const std::string_view text = as_text(read_block(in));
-  in.require(text.size() <= 2048 && (text.empty() || base::is_printable(text)), Fault::malformed);
+  in.require(text.size() <= 2048 && (text.empty() || base::is_printable(text)), DecodeError::malformed);
   return text;
 }
 
@@ -51,12 +51,12 @@ IdentityFields read_identity_fields(CheckedReader& in) {
   fields.records.resize(in.count(in.u32(), sizeof(Signature)));
   for (ByteView& record : fields.records) {
     record = read_block(in);
-    in.require(record.size() > sizeof(Signature), Fault::malformed);
+    in.require(record.size() > sizeof(Signature), DecodeError::malformed);
   }
   fields.root = read_block(in);
   const std::size_t root_bytes = fields.root.size();
   in.require(root_bytes % sizeof(IdentityKey) == 0 && root_bytes / sizeof(IdentityKey) <= 1 + kOwnersMax,
-             Fault::malformed);
+             DecodeError::malformed);
   fields.data = read_block(in);
   fields.cause = read_sentence(in);
   fields.cure = read_sentence(in);
@@ -223,7 +223,7 @@ template <class Message>
 Decoded<Message> decode_identity(ByteView body) {
   CheckedReader in(body);
   Message message;
-  in.require(unpack(read_identity_fields(in), message), Fault::malformed);
+  in.require(unpack(read_identity_fields(in), message), DecodeError::malformed);
   return in.result(std::move(message));
 }
 

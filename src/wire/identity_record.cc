@@ -28,7 +28,7 @@ constexpr IdentityKey keeps_writes_mark() {
 
 std::string read_member_name(CheckedReader& in) {
   const std::string_view name = in.name();
-  in.require(base::is_printable(name), Fault::malformed);
+  in.require(base::is_printable(name), DecodeError::malformed);
   return std::string(name);
 }
 
@@ -76,7 +76,7 @@ void take_later_fields(Record& certificate) {
 }
 
 void write_certificate(ByteWriter& out, const Record& record) {
-  out.raw(unsigned_bytes(Application{record.name, record.subject}));
+  out.raw(unsigned_bytes(CertificateRequest{record.name, record.subject}));
   write_role(out, role_with_later_fields(record));
   out.u8(record.admits ? 1 : 0);
   out.u64(record.serial);
@@ -91,7 +91,7 @@ void read_certificate(CheckedReader& in, Record& record) {
   record.admits = in.u8() != 0;
   record.serial = in.u64();
   record.invitation = in.u64();
-  in.require(key_id(record.subject.signing) != 0 && !hearsay::fault_of(record.role), Fault::malformed);
+  in.require(key_id(record.subject.signing) != 0 && !hearsay::fault_of(record.role), DecodeError::malformed);
 }
 
 void write_revocation(ByteWriter& out, const Record& record) {
@@ -108,7 +108,8 @@ void read_revocation(CheckedReader& in, Record& record) {
   record.is_stolen = !record.kept.empty() && record.kept.back() == stolen_mark();
   record.keeps_writes = !record.kept.empty() && record.kept.back() == keeps_writes_mark();
   if (record.is_stolen || record.keeps_writes) record.kept.pop_back();
-  in.require(std::ranges::is_sorted(record.kept) && record.issuer != record.subject.signing, Fault::malformed);
+  in.require(std::ranges::is_sorted(record.kept) && record.issuer != record.subject.signing,
+             DecodeError::malformed);
 }
 
 void write_invitation(ByteWriter& out, const Record& record) {
@@ -155,7 +156,7 @@ void read_retirement(CheckedReader& in, Record& record) {
   for (auto& kept : retirement.kept) kept = {in.u64(), in.u64()};
   retirement.uses.resize(in.count(in.u32(), 12));
   for (auto& uses : retirement.uses) uses = {in.u64(), in.u32()};
-  in.require(std::ranges::is_sorted(retirement.kept), Fault::malformed);
+  in.require(std::ranges::is_sorted(retirement.kept), DecodeError::malformed);
 }
 
 }  // namespace
@@ -179,7 +180,7 @@ MemberRole read_role(CheckedReader& in) {
   MemberRole role{std::string(in.name()), {}};
   for (std::size_t left = in.count(in.u16(), 5); left > 0 && in.good(); --left)
     role.write.emplace_back(as_text(read_block(in)));
-  in.require(!hearsay::fault_of(role), Fault::malformed);
+  in.require(!hearsay::fault_of(role), DecodeError::malformed);
   return role;
 }
 
@@ -234,29 +235,29 @@ Decoded<Record> decode_record(ByteView with_signature) {
       record.subject.signing = read_identity_key(in);
       break;
     default:
-      in.require(false, Fault::malformed);
+      in.require(false, DecodeError::malformed);
   }
-  in.require(in.left() == sizeof(Signature), Fault::malformed);
+  in.require(in.left() == sizeof(Signature), DecodeError::malformed);
   if (in.good())
     in.require(same_bytes(unsigned_bytes(record), with_signature.first(with_signature.size() - sizeof(Signature))),
-               Fault::malformed);
+               DecodeError::malformed);
   return in.result(std::move(record));
 }
 
-Bytes unsigned_bytes(const Application& application) {
+Bytes unsigned_bytes(const CertificateRequest& request) {
   Bytes bytes;
   ByteWriter out(bytes);
-  write_name(out, application.name);
-  out.raw(application.keys.signing);
-  out.raw(application.keys.exchange);
+  write_name(out, request.name);
+  out.raw(request.keys.signing);
+  out.raw(request.keys.exchange);
   return bytes;
 }
 
-Decoded<Application> decode_application(ByteView with_signature) {
+Decoded<CertificateRequest> decode_certificate_request(ByteView with_signature) {
   CheckedReader in(with_signature);
-  Application application{read_member_name(in), {read_identity_key(in), read_identity_key(in)}};
-  in.require(in.left() == sizeof(Signature), Fault::malformed);
-  return in.result(std::move(application));
+  CertificateRequest request{read_member_name(in), {read_identity_key(in), read_identity_key(in)}};
+  in.require(in.left() == sizeof(Signature), DecodeError::malformed);
+  return in.result(std::move(request));
 }
 
 }  // namespace hearsay::wire

@@ -76,13 +76,13 @@ Bytes unsigned_bytes(const Record& record);
 // Accepts only the one encoding of each record.
 Decoded<Record> decode_record(ByteView with_signature);
 
-// A member's wish for a certificate, signed with its own key.
-struct Application {
+// A member's request for a certificate, signed with its own key.
+struct CertificateRequest {
   std::string name;
   PublicKeys keys;
 };
-Bytes unsigned_bytes(const Application& application);
-Decoded<Application> decode_application(ByteView with_signature);
+Bytes unsigned_bytes(const CertificateRequest& request);
+Decoded<CertificateRequest> decode_certificate_request(ByteView with_signature);
 
 // Also for the saved file.
 void write_role(ByteWriter& out, const MemberRole& role);

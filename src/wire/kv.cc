@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/hex.h"
 #include "wire/checked_reader.h"
 #include "wire/identity.h"
 
@@ -46,7 +47,7 @@ bool is_key(std::string_view key) {
   const std::string_view sibling = key.substr(end);
   return !fault_of_kv_key(key.substr(0, end)) &&
          (sibling.empty() || (sibling.size() == kKvSiblingBytes &&
-                              sibling.find_first_not_of("0123456789abcdef", 1) == std::string_view::npos));
+                              sibling.find_first_not_of(base::kHexDigits, 1) == std::string_view::npos));
 }
 
 KvRecord read_record(CheckedReader& in) {
@@ -62,10 +63,10 @@ KvRecord read_record(CheckedReader& in) {
   if ((flags & kEnds) != 0) record.ends_ms = in.u64();
   if (!record.deleted) {
     const std::uint32_t bytes = in.u32();
-    in.require(bytes <= kKvValueBytesMax, Fault::malformed);
+    in.require(bytes <= kKvValueBytesMax, DecodeError::malformed);
     record.value = as_text(in.raw(bytes));
   }
-  in.require(record.time != 0 && in.good() && is_key(record.key), Fault::malformed);
+  in.require(record.time != 0 && in.good() && is_key(record.key), DecodeError::malformed);
   return record;
 }
 
@@ -130,7 +131,7 @@ KnownKv read_known(CheckedReader& in) {
   for (KnownKv::Later& later : known.later) {
     later.time = in.u64();
     later.before = in.u64();
-    in.require(later.time > last && later.before < later.time, Fault::malformed);
+    in.require(later.time > last && later.before < later.time, DecodeError::malformed);
     last = later.time;
   }
   return known;
@@ -283,12 +284,12 @@ Decoded<KvNews> decode_kv_news(ByteView body) {
   KvNews message;
   message.before = in.u64();
   message.records = read_records(in, in.u32());
-  in.require(!message.records.empty() && message.records.size() <= kKvChangesMax, Fault::malformed);
+  in.require(!message.records.empty() && message.records.size() <= kKvChangesMax, DecodeError::malformed);
   for (const KvRecord& record : message.records) {
     const KvRecord& first = message.records.front();
     in.require(record.time == first.time && record.writer == first.writer && record.life == first.life &&
                    record.time > message.before,
-               Fault::malformed);
+               DecodeError::malformed);
   }
   if (in.left() == sizeof(Signature) + kProofBytes) message.signature = in.raw(sizeof(Signature));
   return in.result(std::move(message));
@@ -305,7 +306,7 @@ Decoded<KvAsk> decode_kv_ask(ByteView body) {
   for (KvAsk::Range& range : message.ranges) {
     range.first = in.u64();
     range.level = in.u8();
-    in.require(range.level <= kKvLevelMax, Fault::malformed);
+    in.require(range.level <= kKvLevelMax, DecodeError::malformed);
   }
   message.lists.resize(in.count(in.u16(), 20));
   std::size_t ids = 0;
@@ -314,9 +315,10 @@ Decoded<KvAsk> decode_kv_ask(ByteView body) {
     list.last = in.u64();
     list.ids = read_ids(in);
     ids += list.ids.size();
-    in.require(list.first <= list.last, Fault::malformed);
+    in.require(list.first <= list.last, DecodeError::malformed);
   }
-  in.require(message.ranges.size() + message.lists.size() <= kKvRangesMax && ids <= kKvIdsMax, Fault::malformed);
+  in.require(message.ranges.size() + message.lists.size() <= kKvRangesMax && ids <= kKvIdsMax,
+             DecodeError::malformed);
   message.records = read_records(in, in.u32());
   message.symbols_from = in.u16();
   message.symbols_to = in.u16();
@@ -329,8 +331,9 @@ Decoded<KvAsk> decode_kv_ask(ByteView body) {
   }
   if (in.left() >= kKvWriterGroups * sizeof(std::uint64_t)) message.writer_hashes.resize(kKvWriterGroups);
   for (std::uint64_t& hash : message.writer_hashes) hash = in.u64();
-  in.require(message.symbols_from <= message.symbols_to && message.symbols_to <= kKvSymbolsMax, Fault::malformed);
-  in.require(message.wanted.size() <= kKvIdsMax, Fault::malformed);
+  in.require(message.symbols_from <= message.symbols_to && message.symbols_to <= kKvSymbolsMax,
+             DecodeError::malformed);
+  in.require(message.wanted.size() <= kKvIdsMax, DecodeError::malformed);
   return in.result(std::move(message));
 }
 

@@ -41,7 +41,7 @@ Decoded<KvProof> decode_kv_proof(std::string_view bytes) {
   if ((flags & kProofExpires) != 0) proof.expiry = KvProof::Expiry{in.u64(), read_identity_key(in)};
   in.require(proof.index < proof.count && (!proof.expiry || proof.expiry->ends_ms != 0) &&
                  in.left() <= kProofPathMax * sizeof(IdentityKey),
-             Fault::malformed);
+             DecodeError::malformed);
   while (in.good() && in.left() > 0) proof.path.push_back(read_identity_key(in));
   return in.result(std::move(proof));
 }

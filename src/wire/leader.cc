@@ -23,9 +23,9 @@ Lead read_lead(CheckedReader& in) {
   lead.address = as_text(in.raw(in.u8()));
   lead.member = in.name();
   if ((flags & kWithProof) != 0) lead.proof = as_text(in.raw(kProofBytes));
-  in.require(!fault_of_leader_name(lead.name) && !fault_of_leader_address(lead.address), Fault::malformed);
-  in.require(lead.epoch > 0 && lead.epoch <= kEpochMax, Fault::malformed);
-  in.require(lead.version <= Lead::kVersionMax, Fault::malformed);
+  in.require(!fault_of_leader_name(lead.name) && !fault_of_leader_address(lead.address), DecodeError::malformed);
+  in.require(lead.epoch > 0 && lead.epoch <= kEpochMax, DecodeError::malformed);
+  in.require(lead.version <= Lead::kVersionMax, DecodeError::malformed);
   return lead;
 }
 
@@ -65,7 +65,7 @@ Decoded<LeaderNews> decode_leader_news(ByteView body) {
   CheckedReader in(body);
   LeaderNews message;
   const std::size_t count = in.count(in.u16(), kLeadBytesMin);
-  in.require(count <= LeaderNews::kLeadsMax, Fault::malformed);
+  in.require(count <= LeaderNews::kLeadsMax, DecodeError::malformed);
   for (std::size_t i = 0; i < count && in.good(); ++i) message.leads.push_back(read_lead(in));
   if (in.good() && in.left() >= count * sizeof(std::uint64_t)) message.ended_ms.resize(count);
   for (std::uint64_t& ended : message.ended_ms) ended = in.u64();

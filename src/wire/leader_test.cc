@@ -24,7 +24,7 @@ TEST(LeaderWire, what_is_written_is_read) {
     const Bytes bytes = body_of(lead);
     EXPECT_EQ(decode_leader_news(bytes).value().leads, std::vector{lead});
     for (std::size_t length = 0; length < bytes.size(); ++length)
-      EXPECT_EQ(decode_leader_news(ByteView(bytes).first(length)).error(), Fault::truncated) << length;
+      EXPECT_EQ(decode_leader_news(ByteView(bytes).first(length)).error(), DecodeError::truncated) << length;
   }
 }
 
@@ -34,7 +34,7 @@ TEST(LeaderWire, what_cannot_be_is_refused) {
     change(lead);
     const Bytes bytes = body_of(lead);
     const auto read = decode_leader_news(bytes);
-    return !read && read.error() == Fault::malformed;
+    return !read && read.error() == DecodeError::malformed;
   };
   EXPECT_TRUE(with([](Lead& lead) { lead.epoch = 0; }));
   EXPECT_TRUE(with([](Lead& lead) { lead.epoch = kEpochMax + 1; }));

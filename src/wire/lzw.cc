@@ -144,12 +144,12 @@ Decoded<void> run(ByteView packed, std::size_t plain_bytes_max, Bytes& out) {
       previous.bytes = 0;
       continue;
     }
-    if (code > codes.last) return Failure(Fault::malformed);
+    if (code > codes.last) return Failure(DecodeError::malformed);
     // The next code stands for the previous string and the byte after it, which is the first byte of this string.
     // It may even be the code that is being read now. Both are next to each other in the output.
     if (previous.bytes != 0) strings[codes.last] = {previous.offset, previous.bytes + 1};
     const String string = code < kClear ? String{here, 1} : strings[code];
-    if (string.bytes > plain_bytes_max - here) return Failure(Fault::too_large);
+    if (string.bytes > plain_bytes_max - here) return Failure(DecodeError::too_large);
     if (room < here + string.bytes + kWord) {
       // Twice the present size, but no more than can still come: a code of at least 9 bits stands for a string.
       room = std::max<std::size_t>(here + string.bytes + kWord, 2 * here + 4 * packed.size());
@@ -186,7 +186,7 @@ Decoded<void> run(ByteView packed, std::size_t plain_bytes_max, Bytes& out) {
       }
     }
   }
-  return Failure(Fault::truncated);
+  return Failure(DecodeError::truncated);
 }
 
 }  // namespace

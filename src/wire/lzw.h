@@ -11,7 +11,7 @@
 #include <cstddef>
 
 #include "hearsay/bytes.h"
-#include "wire/fault.h"
+#include "wire/decode_error.h"
 
 namespace hearsay::wire {
 

@@ -142,13 +142,13 @@ TEST(Lzw, every_truncation_is_refused) {
   const Bytes packed = compressed(as_bytes("TOBEORNOTTOBEORTOBEORNOT"));
   for (std::size_t size = 0; size < packed.size(); ++size) {
     const Bytes exact(packed.begin(), packed.begin() + static_cast<std::ptrdiff_t>(size));
-    EXPECT_EQ(inflated(exact).error(), Fault::truncated) << size;
+    EXPECT_EQ(inflated(exact).error(), DecodeError::truncated) << size;
   }
 }
 
 TEST(Lzw, a_code_that_cannot_be_yet_is_malformed) {
-  EXPECT_EQ(inflated(packed_codes({{256, 9}, {258, 9}, {257, 9}})).error(), Fault::malformed);
-  EXPECT_EQ(inflated(packed_codes({{256, 9}, {'a', 9}, {259, 9}, {257, 9}})).error(), Fault::malformed);
+  EXPECT_EQ(inflated(packed_codes({{256, 9}, {258, 9}, {257, 9}})).error(), DecodeError::malformed);
+  EXPECT_EQ(inflated(packed_codes({{256, 9}, {'a', 9}, {259, 9}, {257, 9}})).error(), DecodeError::malformed);
   EXPECT_EQ(inflated(packed_codes({{256, 9}, {'a', 9}, {258, 9}, {257, 9}})).value_or(Bytes()),
             to_bytes(as_bytes("aaa")));
 }
@@ -157,7 +157,7 @@ TEST(Lzw, the_clear_at_the_beginning_is_optional_and_clears_may_come_at_any_time
   EXPECT_EQ(inflated(packed_codes({{'a', 9}, {258, 9}, {257, 9}})).value_or(Bytes()), to_bytes(as_bytes("aaa")));
   EXPECT_EQ(inflated(packed_codes({{256, 9}, {256, 9}, {'a', 9}, {256, 9}, {'b', 9}, {257, 9}})).value_or(Bytes()),
             to_bytes(as_bytes("ab")));
-  EXPECT_EQ(inflated(packed_codes({{'a', 9}, {256, 9}, {258, 9}, {257, 9}})).error(), Fault::malformed);
+  EXPECT_EQ(inflated(packed_codes({{'a', 9}, {256, 9}, {258, 9}, {257, 9}})).error(), DecodeError::malformed);
 }
 
 TEST(Lzw, an_encoder_that_never_clears_is_understood) {
@@ -185,9 +185,9 @@ TEST(Lzw, an_encoder_that_never_clears_is_understood) {
 TEST(Lzw, the_plain_form_is_bounded) {
   const Bytes packed = compressed(Bytes(100000, 'x'));
   EXPECT_LT(packed.size(), 1000u);
-  EXPECT_EQ(inflated(packed, 99999).error(), Fault::too_large);
+  EXPECT_EQ(inflated(packed, 99999).error(), DecodeError::too_large);
   EXPECT_EQ(inflated(packed, 100000)->size(), 100000u);
-  EXPECT_EQ(inflated(compressed(as_bytes("a")), 0).error(), Fault::too_large);
+  EXPECT_EQ(inflated(compressed(as_bytes("a")), 0).error(), DecodeError::too_large);
 }
 
 }  // namespace

@@ -123,7 +123,7 @@ Decoded<Result> whole_message(ByteView body) {
   MsgpackReader in(body);
   Message message;
   read_fields(in, message);
-  if (!in.ok()) return Failure(in.fault());
+  if (!in.ok()) return Failure(in.error());
   return Result(message);
 }
 
@@ -131,9 +131,9 @@ Decoded<Result> whole_message(ByteView body) {
 ByteView take_raw(MsgpackReader& in, std::uint32_t size, std::uint32_t size_max) {
   if (!in.ok()) return {};
   if (size > size_max) {
-    in.fail(Fault::too_large);
+    in.fail(DecodeError::too_large);
   } else if (size > in.rest().size()) {
-    in.fail(Fault::truncated);
+    in.fail(DecodeError::truncated);
   } else {
     return in.rest().first(size);
   }
@@ -144,10 +144,10 @@ PushPull read_push_pull(MsgpackReader& in, std::uint32_t nodes_max, std::uint32_
   PushPull message;
   PushPullHeader header;
   read_fields(in, header);
-  if (header.nodes > nodes_max || header.user_state_bytes > bytes_max) in.fail(Fault::too_large);
+  if (header.nodes > nodes_max || header.user_state_bytes > bytes_max) in.fail(DecodeError::too_large);
   message.join = header.join;
   message.cluster = header.cluster;
-  if (in.ok() && header.nodes > in.rest().size() / kPushNodeBytesMin) in.fail(Fault::truncated);
+  if (in.ok() && header.nodes > in.rest().size() / kPushNodeBytesMin) in.fail(DecodeError::truncated);
   for (std::uint32_t i = 0; i < header.nodes && in.ok(); ++i) {
     PushNode node;
     read_fields(in, node);
@@ -298,7 +298,7 @@ void encode(ByteWriter& out, const PushPull& message) {
 }
 
 Decoded<DatagramMessage> decode_datagram_message(ByteView message) {
-  if (message.empty()) return Failure(Fault::truncated);
+  if (message.empty()) return Failure(DecodeError::truncated);
   const ByteView body = message.subspan(1);
   switch (static_cast<Type>(message[0])) {
     case Type::ping:
@@ -322,7 +322,7 @@ Decoded<DatagramMessage> decode_datagram_message(ByteView message) {
     case Type::short_ack:
       return as_datagram_message(decode_short_ack(body));
     default:
-      return Failure(Fault::unexpected);
+      return Failure(DecodeError::unexpected);
   }
 }
 
@@ -344,21 +344,21 @@ Decoded<std::optional<StreamMessage>> decode_stream_message(ByteView message, st
         UserHeader header;
         read_fields(in, header);
         const ByteView payload = take_raw(in, header.bytes, bytes_max);
-        if (!in.ok()) return Failure(in.fault());
+        if (!in.ok()) return Failure(in.error());
         return Result(User{payload});
       }
       case Type::push_pull: {
         MsgpackReader in(body);
         auto push_pull = read_push_pull(in, nodes_max, bytes_max);
-        if (!in.ok()) return Failure(in.fault());
+        if (!in.ok()) return Failure(in.error());
         return Result(std::move(push_pull));
       }
       default:
-        return Failure(Fault::unexpected);
+        return Failure(DecodeError::unexpected);
     }
   };
   auto decoded = decode();
-  if (!decoded && decoded.error() == Fault::truncated) return Result();
+  if (!decoded && decoded.error() == DecodeError::truncated) return Result();
   return decoded;
 }
 
@@ -368,7 +368,7 @@ Decoded<std::size_t> StreamScan::advance(ByteView message, std::uint32_t bytes_m
   if (step_ == Step::type) {
     const bool known = type == Type::ping || type == Type::ack || type == Type::error || type == Type::user ||
                        type == Type::push_pull || type == Type::compressed;
-    if (!known) return Failure(Fault::unexpected);
+    if (!known) return Failure(DecodeError::unexpected);
     scan_.seek(1);
     scan_.expect(1);
     step_ = Step::header;
@@ -391,14 +391,14 @@ Decoded<std::size_t> StreamScan::advance(ByteView message, std::uint32_t bytes_m
         entries_begin_ = scan_.offset();
         scan_.expect(nodes_);
       }
-      if (!in.ok()) return Failure(in.fault());
-      if (tail_bytes_ > bytes_max) return Failure(Fault::too_large);
+      if (!in.ok()) return Failure(in.error());
+      if (tail_bytes_ > bytes_max) return Failure(DecodeError::too_large);
       step_ = Step::entries;
       done = scan_.advance(message);
       if (!done) return Failure(done.error());
       if (!*done) return 0;
     }
-    if (scan_.offset() - entries_begin_ < nodes_ * kPushNodeBytesMin) return Failure(Fault::malformed);
+    if (scan_.offset() - entries_begin_ < nodes_ * kPushNodeBytesMin) return Failure(DecodeError::malformed);
     step_ = Step::tail;
   }
   const std::size_t whole = scan_.offset() + tail_bytes_;

@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "base/byte_io.h"
-#include "wire/fault.h"
+#include "wire/decode_error.h"
 #include "wire/messages.h"
 #include "wire/msgpack.h"
 
@@ -30,8 +30,8 @@ void encode(ByteWriter& out, const PushPullHeader& header);
 void encode(ByteWriter& out, const PushNode& node);
 void encode(ByteWriter& out, const PushPull& message);
 
-// One message of a datagram, without wrappers (see envelope.h). Fault::unexpected for unknown types, and for those
-// that do not belong into a datagram (6, 10, 12 here, 13, 244).
+// One message of a datagram, without wrappers (see envelope.h). DecodeError::unexpected for unknown types, and for
+// those that do not belong into a datagram (6, 10, 12 here, 13, 244).
 using DatagramMessage = std::variant<Ping, IndirectPing, Ack, Nack, Suspect, Alive, Dead, User>;
 Decoded<DatagramMessage> decode_datagram_message(ByteView message);
 

@@ -136,12 +136,13 @@ TEST(Memberlist, types_that_do_not_belong_there_are_unexpected) {
     const bool in_datagram = type <= 5 || type == 8 || type == 11;
     const auto datagram = decode_datagram_message(bytes);
     EXPECT_EQ(datagram.has_value(), in_datagram) << type;
-    const Fault fault = type == 0xe1 || type == 0xe2 ? Fault::truncated : Fault::unexpected;  // short probes
-    EXPECT_EQ(datagram ? fault : datagram.error(), fault) << type;
+    const DecodeError error =
+        type == 0xe1 || type == 0xe2 ? DecodeError::truncated : DecodeError::unexpected;  // short probes
+    EXPECT_EQ(datagram ? error : datagram.error(), error) << type;
     const bool in_stream = type == 0 || type == 2 || type == 6 || type == 8 || type == 13;
     const auto stream = decode_stream(bytes);
     EXPECT_EQ(stream.has_value(), in_stream) << type;
-    EXPECT_EQ(stream ? Fault::unexpected : stream.error(), Fault::unexpected) << type;
+    EXPECT_EQ(stream ? DecodeError::unexpected : stream.error(), DecodeError::unexpected) << type;
   }
 }
 
@@ -174,22 +175,22 @@ TEST(Memberlist, every_truncation_of_a_stream_message_asks_for_more) {
 
 TEST(Memberlist, lengths_are_bounded_before_anything_is_kept) {
   const Bytes many = encoded(PushPullHeader{1u << 21, 0, false});
-  EXPECT_EQ(decode_stream(many).error(), Fault::too_large);
+  EXPECT_EQ(decode_stream(many).error(), DecodeError::too_large);
   const Bytes large = encoded(PushPullHeader{0, 1u << 30, false});
-  EXPECT_EQ(decode_stream(large).error(), Fault::too_large);
-  EXPECT_EQ(StreamScan().advance(large, 20u << 20).error(), Fault::too_large);
+  EXPECT_EQ(decode_stream(large).error(), DecodeError::too_large);
+  EXPECT_EQ(StreamScan().advance(large, 20u << 20).error(), DecodeError::too_large);
   const Bytes user = from_hex("0881aa557365724d73674c656ece7fffffff");
-  EXPECT_EQ(decode_stream(user).error(), Fault::too_large);
-  EXPECT_EQ(StreamScan().advance(user, 20u << 20).error(), Fault::too_large);
+  EXPECT_EQ(decode_stream(user).error(), DecodeError::too_large);
+  EXPECT_EQ(StreamScan().advance(user, 20u << 20).error(), DecodeError::too_large);
   const Bytes negative = from_hex("0683a44a6f696ec2a54e6f646573ffac5573657253746174654c656e00");
-  EXPECT_EQ(decode_stream(negative).error(), Fault::malformed);
+  EXPECT_EQ(decode_stream(negative).error(), DecodeError::malformed);
 }
 
 TEST(Memberlist, entries_that_hold_nothing_do_not_multiply_memory) {
   Bytes bytes = encoded(PushPullHeader{1000, 0, false});
   bytes.insert(bytes.end(), 1000, 0xc0);
   EXPECT_TRUE(asks_for_more(bytes));
-  EXPECT_EQ(StreamScan().advance(bytes, 1000).error(), Fault::malformed);
+  EXPECT_EQ(StreamScan().advance(bytes, 1000).error(), DecodeError::malformed);
 }
 
 TEST(Memberlist, a_state_beyond_the_known_ones_is_handed_over) {

@@ -54,13 +54,13 @@ MsgpackHead short_head(std::uint8_t byte) {
 Decoded<MsgpackHead> read_head(ByteView at) {
   base::ByteReader in(at);
   const auto first = in.u8();
-  if (!first) return Failure(Fault::truncated);
+  if (!first) return Failure(DecodeError::truncated);
   const std::uint8_t byte = *first;
   const auto small = [&](Kind kind, std::uint64_t number) { return MsgpackHead{kind, 1, number}; };
   // A number of `width` bytes after the first byte.
   const auto wide = [&](Kind kind, std::uint8_t width) -> Decoded<MsgpackHead> {
     const auto bytes = in.raw(width);
-    if (!bytes) return Failure(Fault::truncated);
+    if (!bytes) return Failure(DecodeError::truncated);
     std::uint64_t number = 0;
     for (const std::uint8_t part : *bytes) number = number << 8 | part;
     return MsgpackHead{kind, static_cast<std::uint8_t>(1 + width), number};
@@ -142,7 +142,7 @@ Decoded<MsgpackHead> read_head(ByteView at) {
     case 0xdf:
       return wide(Kind::map, 4);
     default:
-      return Failure(Fault::malformed);  // 0xc1, which is not used
+      return Failure(DecodeError::malformed);  // 0xc1, which is not used
   }
 }
 
@@ -150,7 +150,7 @@ Decoded<bool> MsgpackScan::advance(ByteView bytes) {
   while (pending_ > 0) {
     const auto head = read_head(bytes.subspan(offset_));
     if (!head) {
-      if (head.error() == Fault::truncated) return false;
+      if (head.error() == DecodeError::truncated) return false;
       return Failure(head.error());
     }
     std::uint64_t size = head->head_bytes;
@@ -198,7 +198,7 @@ void MsgpackReader::read(bool& value) {
   const auto head = take_head();
   if (!head) return;
   const bool fits = head->kind == Kind::nil || head->kind == Kind::boolean || head->kind == Kind::whole;
-  if (!fits || head->number > 1) return fail(Fault::malformed);
+  if (!fits || head->number > 1) return fail(DecodeError::malformed);
   value = head->number == 1;
 }
 
@@ -206,7 +206,7 @@ void MsgpackReader::read(std::int64_t& value) {
   const auto head = take_head();
   if (!head) return;
   const bool positive = head->kind == Kind::nil || (head->kind == Kind::whole && head->number <= INT64_MAX);
-  if (!positive && head->kind != Kind::negative) return fail(Fault::malformed);
+  if (!positive && head->kind != Kind::negative) return fail(DecodeError::malformed);
   value = static_cast<std::int64_t>(head->number);
 }
 
@@ -227,7 +227,7 @@ void MsgpackReader::read(double& value) {
       value = static_cast<double>(static_cast<std::int64_t>(head->number));
       break;
     default:
-      fail(Fault::malformed);
+      fail(DecodeError::malformed);
   }
 }
 
@@ -238,12 +238,12 @@ void MsgpackReader::read_bytes(ByteView& value) {
     value = {};
     return;
   }
-  if (head->kind != Kind::raw && head->kind != Kind::array) return fail(Fault::malformed);
-  if (head->number > rest_.size()) return fail(Fault::truncated);
+  if (head->kind != Kind::raw && head->kind != Kind::array) return fail(DecodeError::malformed);
+  if (head->number > rest_.size()) return fail(DecodeError::truncated);
   const ByteView bytes = rest_.first(static_cast<std::size_t>(head->number));
   if (head->kind == Kind::array) {
     for (const std::uint8_t byte : bytes) {
-      if (byte >= 0x80) return fail(Fault::malformed);
+      if (byte >= 0x80) return fail(DecodeError::malformed);
     }
   }
   value = bytes;
@@ -256,22 +256,23 @@ void MsgpackReader::read_whole(std::uint64_t& value, std::uint64_t max) {
       width > 0 && rest_.size() > width) {
     std::uint64_t number = 0;
     for (std::size_t i = 1; i <= width; ++i) number = number << 8 | rest_[i];
-    if (number > max) return fail(Fault::malformed);
+    if (number > max) return fail(DecodeError::malformed);
     value = number;
     rest_ = rest_.subspan(1 + width);
     return;
   }
   const auto head = take_head();
   if (!head) return;
-  if ((head->kind != Kind::whole && head->kind != Kind::nil) || head->number > max) return fail(Fault::malformed);
+  if ((head->kind != Kind::whole && head->kind != Kind::nil) || head->number > max)
+    return fail(DecodeError::malformed);
   value = head->number;
 }
 
 void MsgpackReader::read_key(ByteView& key) {
   const auto head = take_head();
   if (!head) return;
-  if (head->kind != Kind::raw) return fail(Fault::malformed);
-  if (head->number > rest_.size()) return fail(Fault::truncated);
+  if (head->kind != Kind::raw) return fail(DecodeError::malformed);
+  if (head->number > rest_.size()) return fail(DecodeError::truncated);
   key = rest_.first(static_cast<std::size_t>(head->number));
   rest_ = rest_.subspan(key.size());
 }
@@ -280,7 +281,7 @@ std::uint64_t MsgpackReader::array() {
   const auto head = take_head();
   if (!head || head->kind == Kind::nil) return 0;
   if (head->kind == Kind::array) return head->number;
-  fail(Fault::malformed);
+  fail(DecodeError::malformed);
   return 0;
 }
 
@@ -288,7 +289,7 @@ std::uint64_t MsgpackReader::map() {
   const auto head = take_head();
   if (!head || head->kind == Kind::nil) return 0;
   if (head->kind == Kind::map) return head->number;
-  fail(Fault::malformed);
+  fail(DecodeError::malformed);
   return 0;
 }
 
@@ -298,7 +299,7 @@ void MsgpackReader::skip() {
   scan.expect(1);
   const auto done = scan.advance(rest_);
   if (!done) return fail(done.error());
-  if (!*done) return fail(Fault::truncated);
+  if (!*done) return fail(DecodeError::truncated);
   rest_ = rest_.subspan(scan.offset());
 }
 

@@ -21,7 +21,7 @@
 #include "base/byte_io.h"
 #include "hearsay/bytes.h"
 #include "hearsay/ids.h"
-#include "wire/fault.h"
+#include "wire/decode_error.h"
 
 namespace hearsay::wire {
 
@@ -132,18 +132,18 @@ class MsgpackScan {
   std::uint64_t pending_ = 0;
 };
 
-// Reads values one after another. The first fault is kept, and later reads leave their targets unchanged. So check
+// Reads values one after another. The first error is kept, and later reads leave their targets unchanged. So check
 // ok() once at the end, and in loops.
 class MsgpackReader {
  public:
   explicit MsgpackReader(ByteView bytes) : rest_(bytes) {}
 
-  bool ok() const { return !fault_; }
+  bool ok() const { return !error_; }
   // REQUIRES: !ok().
-  Fault fault() const { return *fault_; }
+  DecodeError error() const { return *error_; }
   ByteView rest() const { return rest_; }
-  void fail(Fault fault) {
-    if (ok()) fault_ = fault;
+  void fail(DecodeError error) {
+    if (ok()) error_ = error;
   }
 
   // Each takes nil as zero. Numbers that the target cannot hold are malformed.
@@ -200,7 +200,7 @@ class MsgpackReader {
       ((left > 0 && ok() ? (--left, fields.read_from(*this)) : void()), ...);
       for (; left > 0 && ok(); --left) skip();
     } else if (head->kind != MsgpackHead::Kind::nil) {
-      fail(Fault::malformed);
+      fail(DecodeError::malformed);
     }
   }
 
@@ -226,7 +226,7 @@ class MsgpackReader {
   }
 
   ByteView rest_;
-  std::optional<Fault> fault_;
+  std::optional<DecodeError> error_;
 };
 
 template <std::size_t N, class Target>

@@ -26,7 +26,7 @@ Decoded<T> read_one(const Bytes& bytes) {
   MsgpackReader in(bytes);
   T value{};
   in.read(value);
-  if (!in.ok()) return Failure(in.fault());
+  if (!in.ok()) return Failure(in.error());
   EXPECT_TRUE(in.rest().empty());
   return value;
 }
@@ -80,7 +80,7 @@ TEST(MsgpackReader, all_raw_families_are_taken) {
   EXPECT_EQ(read_one<std::string_view>("c0").value_or("x"), "");
   const Bytes array = from_hex("93010203");
   EXPECT_EQ(to_hex(read_one<ByteView>(array).value_or(ByteView())), "010203");
-  EXPECT_EQ(read_one<ByteView>("92cc80cc81").error(), Fault::malformed);
+  EXPECT_EQ(read_one<ByteView>("92cc80cc81").error(), DecodeError::malformed);
 }
 
 TEST(MsgpackReader, integers_of_any_width_and_sign_family_are_taken) {
@@ -95,12 +95,12 @@ TEST(MsgpackReader, integers_of_any_width_and_sign_family_are_taken) {
 }
 
 TEST(MsgpackReader, numbers_that_do_not_fit_are_malformed) {
-  EXPECT_EQ(read_one<std::uint16_t>("ce00010000").error(), Fault::malformed);
-  EXPECT_EQ(read_one<std::uint64_t>("ff").error(), Fault::malformed);
-  EXPECT_EQ(read_one<std::uint64_t>("d0ff").error(), Fault::malformed);
-  EXPECT_EQ(read_one<std::int64_t>("cfffffffffffffffff").error(), Fault::malformed);
-  EXPECT_EQ(read_one<std::uint32_t>("a0").error(), Fault::malformed);
-  EXPECT_EQ(read_one<std::uint32_t>("c1").error(), Fault::malformed);
+  EXPECT_EQ(read_one<std::uint16_t>("ce00010000").error(), DecodeError::malformed);
+  EXPECT_EQ(read_one<std::uint64_t>("ff").error(), DecodeError::malformed);
+  EXPECT_EQ(read_one<std::uint64_t>("d0ff").error(), DecodeError::malformed);
+  EXPECT_EQ(read_one<std::int64_t>("cfffffffffffffffff").error(), DecodeError::malformed);
+  EXPECT_EQ(read_one<std::uint32_t>("a0").error(), DecodeError::malformed);
+  EXPECT_EQ(read_one<std::uint32_t>("c1").error(), DecodeError::malformed);
 }
 
 TEST(MsgpackReader, booleans_come_from_zero_and_one_too) {
@@ -108,7 +108,7 @@ TEST(MsgpackReader, booleans_come_from_zero_and_one_too) {
   EXPECT_EQ(read_one<bool>("01").value_or(false), true);
   EXPECT_EQ(read_one<bool>("00").value_or(true), false);
   EXPECT_EQ(read_one<bool>("c0").value_or(true), false);
-  EXPECT_EQ(read_one<bool>("02").error(), Fault::malformed);
+  EXPECT_EQ(read_one<bool>("02").error(), DecodeError::malformed);
 }
 
 TEST(MsgpackReader, reals_come_from_integers_too) {
@@ -116,7 +116,7 @@ TEST(MsgpackReader, reals_come_from_integers_too) {
   EXPECT_EQ(read_one<double>("ca3fc00000").value_or(0), 1.5);
   EXPECT_EQ(read_one<double>("05").value_or(0), 5.0);
   EXPECT_EQ(read_one<double>("ff").value_or(0), -1.0);
-  EXPECT_EQ(read_one<double>("a0").error(), Fault::malformed);
+  EXPECT_EQ(read_one<double>("a0").error(), DecodeError::malformed);
 }
 
 TEST(MsgpackReader, a_recorded_coordinate_is_read_and_written_alike) {
@@ -159,7 +159,7 @@ Decoded<Pair> read_pair(const Bytes& bytes) {
   MsgpackReader in(bytes);
   Pair pair;
   in.record(field("First", pair.first), field("Second", pair.second));
-  if (!in.ok()) return Failure(in.fault());
+  if (!in.ok()) return Failure(in.error());
   EXPECT_TRUE(in.rest().empty());
   return pair;
 }
@@ -194,15 +194,15 @@ TEST(MsgpackRecord, the_array_form_is_taken_in_declaration_order) {
 
 TEST(MsgpackRecord, nil_is_a_record_of_zeros_and_other_values_are_no_record) {
   EXPECT_EQ(read_pair(from_hex("c0"))->first, 0u);
-  EXPECT_EQ(read_pair(from_hex("07")).error(), Fault::malformed);
-  EXPECT_EQ(read_pair(from_hex("810507")).error(), Fault::malformed);  // a key that is no text
+  EXPECT_EQ(read_pair(from_hex("07")).error(), DecodeError::malformed);
+  EXPECT_EQ(read_pair(from_hex("810507")).error(), DecodeError::malformed);  // a key that is no text
 }
 
 TEST(MsgpackSkip, depth_costs_no_stack) {
   Bytes deep(1000000, 0x91);
   MsgpackReader open(deep);
   open.skip();
-  EXPECT_EQ(open.fault(), Fault::truncated);
+  EXPECT_EQ(open.error(), DecodeError::truncated);
   deep.push_back(0xc0);
   MsgpackReader closed(deep);
   closed.skip();
@@ -214,7 +214,7 @@ TEST(MsgpackSkip, a_huge_count_or_length_is_truncated_at_once) {
     const Bytes bytes = from_hex(hex);
     MsgpackReader in(bytes);
     in.skip();
-    EXPECT_EQ(in.fault(), Fault::truncated) << hex;
+    EXPECT_EQ(in.error(), DecodeError::truncated) << hex;
   }
 }
 

@@ -61,10 +61,10 @@ bool is_pair_frame(ByteView bytes) {
 }
 
 Decoded<PairFrame> decode_pair_frame(ByteView bytes) {
-  if (bytes.empty() || !is_pair_frame(bytes)) return Failure(Fault::not_opened);
+  if (bytes.empty() || !is_pair_frame(bytes)) return Failure(DecodeError::not_opened);
   CheckedReader in(bytes);
   const PairHead head = read_pair_head(in);
-  if (!in.good() || in.left() <= kNonceBytes + kTagBytes) return Failure(Fault::not_opened);
+  if (!in.good() || in.left() <= kNonceBytes + kTagBytes) return Failure(DecodeError::not_opened);
   const ByteView rest = bytes.last(in.left());
   return PairFrame{head, bytes.first(bytes.size() - rest.size()), rest.first(kNonceBytes),
                    rest.subspan(kNonceBytes)};
@@ -98,7 +98,7 @@ void encode(ByteWriter& out, const SessionRefusal& refusal) {
 
 Decoded<SessionRefusal> decode_session_refusal(ByteView bytes) {
   CheckedReader in(bytes);
-  in.require(static_cast<Type>(in.u8()) == Type::session_refusal, Fault::unexpected);
+  in.require(static_cast<Type>(in.u8()) == Type::session_refusal, DecodeError::unexpected);
   SessionRefusal refusal;
   refusal.session = in.u32();
   refusal.next_number = in.u32();

@@ -22,7 +22,7 @@ class Decoder {
   void datagram(ByteView bytes) {
     const auto result = open_datagram(envelope_, bytes, opened_);
     ASSERT_TRUE(result) << name_of(result.error()) << ' ' << tests::to_hex(bytes);
-    EXPECT_EQ(opened_.faulty_parts, 0u);
+    EXPECT_EQ(opened_.malformed_parts, 0u);
     EXPECT_EQ(opened_.sealed, !envelope_.keyring.empty());
     for (const ByteView message : opened_.messages) {
       const auto decoded = decode_datagram_message(message);
@@ -68,7 +68,7 @@ class Decoder {
     ++seen["serf " + std::to_string(payload[0])];
     const auto decoded = decode_serf(payload);
     if (payload[0] > 5 && payload[0] != 9) {  // not served
-      EXPECT_EQ(decoded.error(), Fault::unexpected);
+      EXPECT_EQ(decoded.error(), DecodeError::unexpected);
       return;
     }
     ASSERT_TRUE(decoded) << name_of(decoded.error()) << ' ' << tests::to_hex(payload);
@@ -111,13 +111,13 @@ void expect_all_kinds(const Decoder& decoder) {
   }
 }
 
-TEST(Recordings, plain_serf_0_10_1_decodes_without_a_fault) {
+TEST(Recordings, plain_serf_0_10_1_decodes_without_an_error) {
   Decoder decoder{Envelope()};
   decode_all(decoder, "serf-0.10.1-plain.pcap");
   expect_all_kinds(decoder);
 }
 
-TEST(Recordings, encrypted_serf_0_10_1_decodes_without_a_fault) {
+TEST(Recordings, encrypted_serf_0_10_1_decodes_without_an_error) {
   tests::OpensslAead aead;
   tests::CountingNonces nonces;
   Envelope envelope;

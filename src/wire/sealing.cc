@@ -34,7 +34,7 @@ bool looks_sealed(ByteView frame) {
 }
 
 Decoded<std::size_t> open_sealed(const Envelope& envelope, ByteView frame, ByteView associated, Bytes& plain) {
-  if (!looks_sealed(frame)) return Failure(Fault::not_opened);
+  if (!looks_sealed(frame)) return Failure(DecodeError::not_opened);
   CHECK(envelope.aead != nullptr);
   const ByteView nonce = frame.subspan(1, kNonceBytes);
   const ByteView sealed = frame.subspan(1 + kNonceBytes);
@@ -42,10 +42,10 @@ Decoded<std::size_t> open_sealed(const Envelope& envelope, ByteView frame, ByteV
   const auto& keys = envelope.keyring.keys();
   for (std::size_t i = 0; i < keys.size(); ++i) {
     if (!envelope.aead->open(keys[i], nonce, associated, sealed, plain.data())) continue;
-    if (frame[0] == kPaddedVersion && !remove_padding(plain)) return Failure(Fault::malformed);
+    if (frame[0] == kPaddedVersion && !remove_padding(plain)) return Failure(DecodeError::malformed);
     return i;
   }
-  return Failure(Fault::not_opened);
+  return Failure(DecodeError::not_opened);
 }
 
 void begin_seal(const Envelope& envelope, Bytes& out) {
@@ -75,15 +75,15 @@ void write_label(const Envelope& envelope, Bytes& out) {
 Decoded<LabelHeader> check_label(const Envelope& envelope, ByteView packet) {
   if (packet.empty()) return LabelHeader{};
   if (packet[0] != static_cast<std::uint8_t>(Type::label)) {
-    if (!envelope.label.empty()) return Failure(Fault::wrong_label);
+    if (!envelope.label.empty()) return Failure(DecodeError::wrong_label);
     return LabelHeader{true, 0};
   }
   if (packet.size() < 2) return LabelHeader{};
   const std::size_t bytes = packet[1];
-  if (bytes == 0) return Failure(Fault::malformed);
-  if (bytes != envelope.label.size()) return Failure(Fault::wrong_label);
+  if (bytes == 0) return Failure(DecodeError::malformed);
+  if (bytes != envelope.label.size()) return Failure(DecodeError::wrong_label);
   if (packet.size() < 2 + bytes) return LabelHeader{};
-  if (as_text(packet.subspan(2, bytes)) != envelope.label) return Failure(Fault::wrong_label);
+  if (as_text(packet.subspan(2, bytes)) != envelope.label) return Failure(DecodeError::wrong_label);
   return LabelHeader{true, 2 + bytes};
 }
 
@@ -114,8 +114,8 @@ Decoded<void> inflate_message(const Envelope& envelope, ByteView body, std::size
   ByteView packed;
   MsgpackReader in(body);
   in.record(field("Algo", algorithm), field("Buf", packed));
-  if (!in.ok()) return Failure(in.fault());
-  if (algorithm != kLzwAlgorithm) return Failure(Fault::malformed);
+  if (!in.ok()) return Failure(in.error());
+  if (algorithm != kLzwAlgorithm) return Failure(DecodeError::malformed);
   if (envelope.inflation == nullptr) return inflate_lzw(packed, plain_bytes_max, out);
   plain_bytes_max = std::min(plain_bytes_max, envelope.inflation->allowed(packed.size()));
   const std::size_t before = out.size();

@@ -26,7 +26,7 @@ class Entries {
   template <class T>
   void add(MsgpackReader& in, std::vector<T>& to, const T& entry) {
     if (!in.ok()) return;
-    if (left_ == 0) return in.fail(Fault::too_large);
+    if (left_ == 0) return in.fail(DecodeError::too_large);
     --left_;
     to.push_back(entry);
   }
@@ -123,7 +123,7 @@ Decoded<SerfMessage> whole_message(ByteView body) {
   MsgpackReader in(body);
   Message message;
   read_fields(in, message);
-  if (!in.ok()) return Failure(in.fault());
+  if (!in.ok()) return Failure(in.error());
   return SerfMessage(std::move(message));
 }
 
@@ -255,7 +255,7 @@ void encode(ByteWriter& out, const RelayedMessage& message) {
 }
 
 Decoded<SerfMessage> decode_serf(ByteView payload) {
-  if (payload.empty()) return Failure(Fault::truncated);
+  if (payload.empty()) return Failure(DecodeError::truncated);
   const ByteView body = payload.subspan(1);
   switch (static_cast<SerfType>(payload[0])) {
     case SerfType::leave_intent:
@@ -273,7 +273,7 @@ Decoded<SerfMessage> decode_serf(ByteView payload) {
     case SerfType::relay:
       return whole_message<RelayedMessage>(body);
     default:
-      return Failure(Fault::unexpected);
+      return Failure(DecodeError::unexpected);
   }
 }
 

@@ -5,8 +5,8 @@
 
 #include "base/byte_io.h"
 #include "hearsay/member.h"
+#include "wire/decode_error.h"
 #include "wire/extension.h"
-#include "wire/fault.h"
 #include "wire/messages.h"
 
 namespace hearsay::wire {
@@ -36,8 +36,8 @@ Bytes inside(HearsayType type, const Message& message) {
 inline constexpr std::uint32_t kSerfEntriesMax = 1u << 20;
 inline constexpr std::uint32_t kQueryFiltersMax = 256;
 
-// Decodes one Serf message. Fault::too_large: it has more entries than we keep. Fault::unexpected: types 6 to 8
-// only occur in queries and their answers (wire/serf_query.h).
+// Decodes one Serf message. DecodeError::too_large: it has more entries than we keep. DecodeError::unexpected:
+// types 6 to 8 only occur in queries and their answers (wire/serf_query.h).
 using SerfMessage =
     std::variant<LeaveIntent, JoinIntent, SerfPushPull, UserEvent, Query, QueryResponse, RelayedMessage>;
 Decoded<SerfMessage> decode_serf(ByteView payload);

@@ -16,8 +16,8 @@ constexpr std::uint8_t kTagFilter = 1;
 
 // The body after Serf's type byte, if that is `type`.
 Decoded<ByteView> body_of(ByteView payload, SerfType type) {
-  if (payload.empty()) return Failure(Fault::truncated);
-  if (payload[0] != static_cast<std::uint8_t>(type)) return Failure(Fault::unexpected);
+  if (payload.empty()) return Failure(DecodeError::truncated);
+  if (payload[0] != static_cast<std::uint8_t>(type)) return Failure(DecodeError::unexpected);
   return payload.subspan(1);
 }
 
@@ -58,7 +58,7 @@ auto texts_into(std::vector<std::string>& texts) {
     for (std::uint64_t left = list.array(); left > 0 && list.ok(); --left) {
       std::string_view text;
       list.read(text);
-      if (texts.size() >= kKeysListedMax) return list.fail(Fault::too_large);
+      if (texts.size() >= kKeysListedMax) return list.fail(DecodeError::too_large);
       if (list.ok()) texts.emplace_back(text);
     }
   };
@@ -156,7 +156,7 @@ Decoded<KeyRequest> decode_key_request(ByteView payload) {
   MsgpackReader in(*body);
   KeyRequest message;
   in.record(field("Key", message.key));
-  if (!in.ok()) return Failure(in.fault());
+  if (!in.ok()) return Failure(in.error());
   return message;
 }
 
@@ -170,7 +170,7 @@ Decoded<KeyResponse> decode_key_response(ByteView payload) {
   in.record(field("Result", message.result), field("Message", text), field("Keys", texts_into(message.keys)),
             field("PrimaryKey", primary),
             field("Hearsay", [&](MsgpackReader& inner) { message.standing = read_standing(inner); }));
-  if (!in.ok()) return Failure(in.fault());
+  if (!in.ok()) return Failure(in.error());
   message.message = text;
   message.primary = primary;
   return message;
@@ -182,7 +182,7 @@ Decoded<ConflictResponse> decode_conflict_response(ByteView payload) {
   MsgpackReader in(*body);
   ConflictResponse message;
   in.record(field("Name", message.name), field("Addr", message.addr), field("Port", message.port));
-  if (!in.ok()) return Failure(in.fault());
+  if (!in.ok()) return Failure(in.error());
   return message;
 }
 

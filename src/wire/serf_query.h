@@ -8,7 +8,7 @@
 
 #include "base/byte_io.h"
 #include "hearsay/member.h"
-#include "wire/fault.h"
+#include "wire/decode_error.h"
 
 namespace hearsay::wire {
 

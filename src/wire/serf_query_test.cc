@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
+#include "support/encoded.h"
 #include "support/vectors.h"
 #include "wire/msgpack.h"
 #include "wire/serf.h"
@@ -15,9 +16,7 @@ using tests::to_hex;
 
 template <class Message>
 std::string hex_of(const Message& message) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  encode(out, message);
+  const Bytes bytes = tests::encoded(message);
   return to_hex(bytes);
 }
 
@@ -68,9 +67,9 @@ TEST(SerfQuery, a_conflict_is_answered_as_serf_does) {
 }
 
 TEST(SerfQuery, other_types_and_truncations_are_refused) {
-  EXPECT_EQ(decode_key_request({}).error(), Fault::truncated);
-  EXPECT_EQ(decode_key_request(from_hex(kKeyResponse)).error(), Fault::unexpected);
-  EXPECT_EQ(decode_key_response(from_hex(kKeyRequest)).error(), Fault::unexpected);
+  EXPECT_EQ(decode_key_request({}).error(), DecodeError::truncated);
+  EXPECT_EQ(decode_key_request(from_hex(kKeyResponse)).error(), DecodeError::unexpected);
+  EXPECT_EQ(decode_key_response(from_hex(kKeyRequest)).error(), DecodeError::unexpected);
   const Bytes whole = from_hex(kKeyResponse);
   for (std::size_t size = 0; size < whole.size(); ++size) {
     EXPECT_FALSE(decode_key_response(ByteView(whole).first(size))) << size;
@@ -83,7 +82,7 @@ TEST(SerfQuery, a_list_of_very_many_keys_is_refused) {
   Bytes bytes;
   ByteWriter out(bytes);
   encode(out, response);
-  EXPECT_EQ(decode_key_response(bytes).error(), Fault::too_large);
+  EXPECT_EQ(decode_key_response(bytes).error(), DecodeError::too_large);
 }
 
 TEST(SerfQuery, a_node_filter_passes_those_it_names) {

@@ -114,7 +114,7 @@ TEST(Serf, a_relayed_message_is_read_and_written_with_what_stands_behind_its_hea
 TEST(Serf, messages_that_stand_inside_of_queries_only_are_unexpected) {
   const auto rows = read_vectors("go-msgpack.txt");
   for (const char* name : {"conflict answer", "key request", "key response"}) {
-    EXPECT_EQ(decode_serf(rows.at(name)).error(), Fault::unexpected) << name;
+    EXPECT_EQ(decode_serf(rows.at(name)).error(), DecodeError::unexpected) << name;
   }
 }
 
@@ -126,7 +126,7 @@ TEST(Serf, every_truncation_is_refused) {
     ASSERT_TRUE(decode_serf(bytes)) << name;
     for (std::size_t size = 0; size < bytes.size(); ++size) {
       const Bytes exact(bytes.begin(), bytes.begin() + static_cast<std::ptrdiff_t>(size));
-      EXPECT_EQ(decode_serf(exact).error(), Fault::truncated) << name << " cut to " << size;
+      EXPECT_EQ(decode_serf(exact).error(), DecodeError::truncated) << name << " cut to " << size;
     }
   }
 }
@@ -135,10 +135,10 @@ TEST(Serf, entries_are_bounded) {
   // 2^20 + 1 names of no length among those that left.
   Bytes bytes = from_hex("0281ab4c6566744d656d62657273dd00100001");
   bytes.insert(bytes.end(), kSerfEntriesMax + 1, 0xa0);
-  EXPECT_EQ(decode_serf(bytes).error(), Fault::too_large);
+  EXPECT_EQ(decode_serf(bytes).error(), DecodeError::too_large);
   Bytes query = from_hex("0481a746696c74657273dc0101");
   query.insert(query.end(), kQueryFiltersMax + 1, 0xa0);
-  EXPECT_EQ(decode_serf(query).error(), Fault::too_large);
+  EXPECT_EQ(decode_serf(query).error(), DecodeError::too_large);
 }
 
 TEST(SerfTags, are_written_in_order_and_read_back) {

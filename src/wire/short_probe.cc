@@ -40,7 +40,7 @@ void encode_short(ByteWriter& out, const Ack& ack) {
 Decoded<Ping> decode_short_ping(ByteView body) {
   base::ByteReader in(body);
   Ping ping;
-  if (!read_probe_head(in, ping)) return Failure(Fault::truncated);
+  if (!read_probe_head(in, ping)) return Failure(DecodeError::truncated);
   for (std::string_view* name : {&ping.node, &ping.source_node}) {
     const auto read = read_name(in);
     if (!read) return Failure(read.error());
@@ -52,7 +52,7 @@ Decoded<Ping> decode_short_ping(ByteView body) {
 Decoded<Ack> decode_short_ack(ByteView body) {
   base::ByteReader in(body);
   Ack ack;
-  if (!read_probe_head(in, ack)) return Failure(Fault::truncated);
+  if (!read_probe_head(in, ack)) return Failure(DecodeError::truncated);
   ack.payload = in.rest();
   return ack;
 }

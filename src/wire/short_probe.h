@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/byte_io.h"
-#include "wire/fault.h"
+#include "wire/decode_error.h"
 #include "wire/messages.h"
 
 namespace hearsay::wire {

@@ -21,7 +21,7 @@ TEST(ShortProbe, a_ping_has_these_bytes_and_no_part_of_it_is_a_ping) {
   EXPECT_EQ(ping.source_node, "a");
   EXPECT_EQ(decode_extension(ping.extension, ping.is_short)->view_hash, 0x0102u);
   for (std::size_t size = 0; size < bytes.size(); ++size)
-    EXPECT_EQ(decode_datagram_message(ByteView(bytes).first(size)).error(), Fault::truncated);
+    EXPECT_EQ(decode_datagram_message(ByteView(bytes).first(size)).error(), DecodeError::truncated);
 }
 
 TEST(ShortProbe, an_ack_ends_with_its_payload) {
@@ -30,7 +30,7 @@ TEST(ShortProbe, an_ack_ends_with_its_payload) {
   encode(writer, Ack{{5}, as_bytes("xy"), kBrief, true});
   EXPECT_EQ(bytes, (Bytes{0xe2, 0, 0, 0, 5, 15, 0, 0, 0, 0, 0, 0, 1, 2, 'x', 'y'}));
   EXPECT_EQ(as_text(std::get<Ack>(decode_datagram_message(bytes).value()).payload), "xy");
-  EXPECT_EQ(decode_datagram_message(ByteView(bytes).first(13)).error(), Fault::truncated);
+  EXPECT_EQ(decode_datagram_message(ByteView(bytes).first(13)).error(), DecodeError::truncated);
 }
 
 }  // namespace

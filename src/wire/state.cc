@@ -29,7 +29,7 @@ Epoch read_epoch(CheckedReader& in) {
   Epoch epoch;
   epoch.generation = in.u32();
   epoch.life = in.u32();
-  in.require(epoch.generation > 0, Fault::malformed);
+  in.require(epoch.generation > 0, DecodeError::malformed);
   return epoch;
 }
 
@@ -59,14 +59,14 @@ StateEntry decode_entry(CheckedReader& in) {
   entry.key = as_text(in.raw(in.u8()));
   if ((flags & kLivesForAWhile) != 0) {
     entry.ttl_ms = in.u32();
-    in.require(entry.ttl_ms > 0 && !entry.deleted, Fault::malformed);
+    in.require(entry.ttl_ms > 0 && !entry.deleted, DecodeError::malformed);
   }
   if (!entry.deleted) {
     const std::uint32_t bytes = in.u32();
-    in.require(bytes <= kStateValueBytesMax, Fault::malformed);
+    in.require(bytes <= kStateValueBytesMax, DecodeError::malformed);
     entry.value = as_text(in.raw(bytes));
   }
-  in.require(flags <= (kDeleted | kLivesForAWhile) && is_state_key(entry.key), Fault::malformed);
+  in.require(flags <= (kDeleted | kLivesForAWhile) && is_state_key(entry.key), DecodeError::malformed);
   return entry;
 }
 
@@ -77,14 +77,14 @@ StateDelta decode_delta(CheckedReader& in) {
   delta.from = in.u64();
   delta.to = in.u64();
   delta.floor = in.u64();
-  in.require(delta.from <= delta.to && delta.floor <= delta.to && delta.to > 0, Fault::malformed);
+  in.require(delta.from <= delta.to && delta.floor <= delta.to && delta.to > 0, DecodeError::malformed);
   const std::size_t count = in.count(in.u32(), 11);
   delta.entries.reserve(std::min(count, kReservedMax));
   std::uint64_t before = delta.from;
   for (std::size_t i = 0; i < count && in.good(); ++i) {
     delta.entries.push_back(decode_entry(in));
     const std::uint64_t version = delta.entries.back().version;
-    in.require(version > before && version <= delta.to, Fault::malformed);
+    in.require(version > before && version <= delta.to, DecodeError::malformed);
     before = version;
   }
   return delta;
@@ -112,7 +112,7 @@ Decoded<StateHash> decode_state_hash(ByteView body) {
   message.sender = in.name();
   message.hash = in.u64();
   const std::size_t count = in.count(in.u8(), 8);
-  in.require(count == 0 || count == kStateBuckets, Fault::malformed);
+  in.require(count == 0 || count == kStateBuckets, DecodeError::malformed);
   message.buckets.reserve(count);
   for (std::size_t i = 0; i < count; ++i) message.buckets.push_back(in.u64());
   return in.result(std::move(message));
@@ -140,7 +140,7 @@ Decoded<StateDigests> decode_state_digests(ByteView body) {
   message.first = in.u64();
   message.last = in.u64();
   const std::uint8_t ask = in.u8();
-  in.require(ask <= 1 && message.first <= message.last, Fault::malformed);
+  in.require(ask <= 1 && message.first <= message.last, DecodeError::malformed);
   message.ask = ask == 1;
   const std::size_t count = in.count(in.u32(), kStateDigestBytes);
   message.digests.reserve(count);
@@ -154,8 +154,8 @@ Decoded<StateDigests> decode_state_digests(ByteView body) {
     digest.floor = in.u64();
     const std::uint64_t least = message.digests.empty() ? message.first : message.digests.back().owner + 1;
     in.require(digest.owner >= least && digest.owner <= message.last && digest.floor <= digest.version,
-               Fault::malformed);
-    in.require(message.digests.empty() || message.digests.back().owner != UINT64_MAX, Fault::malformed);
+               DecodeError::malformed);
+    in.require(message.digests.empty() || message.digests.back().owner != UINT64_MAX, DecodeError::malformed);
     message.digests.push_back(digest);
   }
   return in.result(std::move(message));
@@ -175,7 +175,7 @@ Decoded<StateDeltas> decode_state_deltas(ByteView body) {
   CheckedReader in(body);
   StateDeltas message;
   const std::uint8_t flags = in.u8();
-  in.require(flags <= (kMore | kFresh), Fault::malformed);
+  in.require(flags <= (kMore | kFresh), DecodeError::malformed);
   message.more = (flags & kMore) != 0;
   message.fresh = (flags & kFresh) != 0;
   const std::size_t count = in.count(in.u16(), kStateDeltaBytes);
@@ -221,7 +221,7 @@ Decoded<StateQuestion> decode_state_question(ByteView body) {
   message.number = in.u32();
   message.for_ms = in.u32();
   const std::size_t bytes = in.u16();
-  in.require(message.version > 0 && bytes <= kAskedBytesMax, Fault::malformed);
+  in.require(message.version > 0 && bytes <= kAskedBytesMax, DecodeError::malformed);
   message.asked = in.raw(bytes);
   return in.result(message);
 }

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/byte_io.h"
-#include "wire/fault.h"
+#include "wire/decode_error.h"
 
 namespace hearsay::wire {
 

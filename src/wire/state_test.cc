@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "support/encoded.h"
 #include "wire/extension.h"
 #include "wire/memberlist.h"
 
@@ -10,9 +11,7 @@ namespace {
 
 template <class Message>
 Bytes body_of(const Message& message) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  encode(out, message);
+  const Bytes bytes = tests::encoded(message);
   EXPECT_EQ(bytes[0], static_cast<std::uint8_t>(Type::user));
   EXPECT_EQ(bytes[1], kHearsayUserType);
   return Bytes(bytes.begin() + 3, bytes.end());
@@ -120,7 +119,7 @@ TEST(State, what_no_owner_writes_is_malformed) {
     StateDelta delta = delta_of_n1();
     change(delta);
     const auto back = decode_state_deltas(body_of(StateDeltas{false, {delta}}));
-    return !back && back.error() == Fault::malformed;
+    return !back && back.error() == DecodeError::malformed;
   };
   EXPECT_FALSE(refused([](StateDelta&) {}));
   EXPECT_TRUE(refused([](StateDelta& d) { d.owner = {}; }));

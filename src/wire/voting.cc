@@ -29,9 +29,9 @@ Message read_vote_head(CheckedReader& in) {
   Message message;
   message.sender = in.name();
   message.name = in.name();
-  in.require(!fault_of_leader_name(message.name), Fault::malformed);
+  in.require(!fault_of_leader_name(message.name), DecodeError::malformed);
   const std::uint8_t kind = in.u8();
-  in.require(kind < kVoteKinds.size(), Fault::malformed);
+  in.require(kind < kVoteKinds.size(), DecodeError::malformed);
   message.kind = static_cast<VoteRequest::Kind>(kind);
   message.run = in.u64();
   message.stamp = in.u64();
@@ -75,7 +75,7 @@ Decoded<VoteRequest> decode_vote_request(ByteView body) {
   CheckedReader in(body);
   auto message = read_vote_head<VoteRequest>(in);
   message.epoch = in.u64();
-  in.require(message.epoch <= kEpochMax, Fault::malformed);
+  in.require(message.epoch <= kEpochMax, DecodeError::malformed);
   message.lease_ms = in.u32();
   message.list = read_list_id(in);
   return in.result(std::move(message));
@@ -85,10 +85,10 @@ Decoded<VoteAnswer> decode_vote_answer(ByteView body) {
   CheckedReader in(body);
   auto message = read_vote_head<VoteAnswer>(in);
   const std::uint8_t reply = in.u8();
-  in.require(reply < kVoteReplies.size(), Fault::malformed);
+  in.require(reply < kVoteReplies.size(), DecodeError::malformed);
   message.reply = static_cast<VoteAnswer::Reply>(reply);
   message.epoch = in.u64();
-  in.require(message.epoch <= kEpochMax, Fault::malformed);
+  in.require(message.epoch <= kEpochMax, DecodeError::malformed);
   message.lease_ms = in.u32();
   message.configured = read_list_id(in);
   message.held = read_list_id(in);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "hearsay/leader.h"
+#include "support/encoded.h"
 
 namespace hearsay::wire {
 namespace {
@@ -14,9 +15,7 @@ VoteAnswer some_vote_answer() {
 
 template <class Message>
 Bytes vote_body(const Message& message) {
-  Bytes out;
-  base::ByteWriter writer(out);
-  encode(writer, message);
+  const Bytes out = tests::encoded(message);
   return to_bytes(ByteView(out).subspan(3));
 }
 
@@ -26,9 +25,9 @@ TEST(VotingWire, what_is_written_is_read) {
   EXPECT_EQ(decode_vote_request(request).value(), some_vote_request());
   EXPECT_EQ(decode_vote_answer(answer).value(), some_vote_answer());
   for (std::size_t length = 0; length < request.size(); ++length)
-    EXPECT_EQ(decode_vote_request(ByteView(request).first(length)).error(), Fault::truncated) << length;
+    EXPECT_EQ(decode_vote_request(ByteView(request).first(length)).error(), DecodeError::truncated) << length;
   for (std::size_t length = 0; length < answer.size(); ++length)
-    EXPECT_EQ(decode_vote_answer(ByteView(answer).first(length)).error(), Fault::truncated) << length;
+    EXPECT_EQ(decode_vote_answer(ByteView(answer).first(length)).error(), DecodeError::truncated) << length;
 }
 
 TEST(VotingWire, what_cannot_be_is_refused) {
@@ -36,14 +35,14 @@ TEST(VotingWire, what_cannot_be_is_refused) {
     VoteRequest request = some_vote_request();
     change(request);
     const auto read = decode_vote_request(vote_body(request));
-    return !read && read.error() == Fault::malformed;
+    return !read && read.error() == DecodeError::malformed;
   };
   EXPECT_TRUE(request_with([](VoteRequest& request) { request.epoch = kEpochMax + 1; }));
   EXPECT_TRUE(request_with([](VoteRequest& request) { request.name = "../db"; }));
   EXPECT_TRUE(request_with([](VoteRequest& request) { request.kind = static_cast<VoteRequest::Kind>(5); }));
   VoteAnswer answer = some_vote_answer();
   answer.reply = static_cast<VoteAnswer::Reply>(9);
-  EXPECT_EQ(decode_vote_answer(vote_body(answer)).error(), Fault::malformed);
+  EXPECT_EQ(decode_vote_answer(vote_body(answer)).error(), DecodeError::malformed);
 }
 
 }  // namespace

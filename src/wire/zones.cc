@@ -11,8 +11,8 @@ constexpr std::uint8_t kZoneAckAnswers = 1;
 constexpr std::uint8_t kZoneAckRemembers = 2;
 constexpr std::uint8_t kZoneCutOff = 1;
 constexpr std::uint8_t kZoneBySibling = 2;
-constexpr unsigned kZoneFaultShift = 2;
-constexpr unsigned kZoneFaultMask = 3;
+constexpr unsigned kZoneErrorShift = 2;
+constexpr unsigned kZoneErrorMask = 3;
 constexpr std::size_t kZoneReportBytes = 22;
 }  // namespace
 
@@ -47,7 +47,7 @@ void encode(ByteWriter& out, const ZoneAck& message) {
     out.u32(report.zone);
     out.u32(report.silent_ms);
     out.u8(static_cast<std::uint8_t>((report.cut_off ? kZoneCutOff : 0) | (report.by_sibling ? kZoneBySibling : 0) |
-                                     report.fault << kZoneFaultShift));
+                                     report.error << kZoneErrorShift));
     out.u8(report.hops);
     out.u32(report.through);
     out.u32(report.round_trip_us);
@@ -86,7 +86,7 @@ Decoded<ZoneAck> decode_zone_ack(ByteView body) {
     const std::uint8_t flags = in.u8();
     report.cut_off = (flags & kZoneCutOff) != 0;
     report.by_sibling = (flags & kZoneBySibling) != 0;
-    report.fault = static_cast<std::uint8_t>(flags >> kZoneFaultShift & kZoneFaultMask);
+    report.error = static_cast<std::uint8_t>(flags >> kZoneErrorShift & kZoneErrorMask);
     report.hops = in.u8();
     report.through = in.u32();
     report.round_trip_us = in.u32();
@@ -104,8 +104,8 @@ Decoded<ZoneRelay> decode_zone_relay(ByteView body) {
   message.message = in.raw(in.left());
   const Type type = message.message.empty() ? Type::ping : static_cast<Type>(message.message[0]);
   in.require(type == Type::user || type == Type::suspect || type == Type::dead || type == Type::pair_sealed,
-             Fault::malformed);
-  in.require(!is_of_zones(message.message), Fault::malformed);
+             DecodeError::malformed);
+  in.require(!is_of_zones(message.message), DecodeError::malformed);
   return in.result(message);
 }
 

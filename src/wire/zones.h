@@ -30,7 +30,7 @@ struct ZoneReport {
   std::uint32_t through = 0;  // the next zone on the route
   std::uint32_t round_trip_us = 0;
   std::uint32_t bytes_per_second = 0;  // from the sender to that zone
-  std::uint8_t fault = 0;              // of the sender's own line (ZoneInfo::Fault), 0 to 3
+  std::uint8_t error = 0;              // of the sender's own line (ZoneInfo::Fault), 0 to 3
 };
 
 // 57: the answer. A gateway also sends it unasked to its own zone, when another one is cut off or back.

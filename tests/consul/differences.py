@@ -25,7 +25,7 @@ class Differences:
         """Consul would accept this change, so it must not be asked."""
         if not isinstance(ours.body, str):
             return False
-        return ours.status == 400 and (self.allow("Names and addresses", "valid name" in ours.body or "not an address" in ours.body)
+        return ours.status == 400 and (self.allow("Names and addresses", "not an address" in ours.body)
                                        or self.allow("Ids of checks", "belongs to" in ours.body))
 
     def for_consul(self, request, ours):

@@ -99,9 +99,9 @@ class Comparison:
         pool = ThreadPoolExecutor()
         long = pool.submit(wait, self.ours, before.index, "5s")
         pool.shutdown(wait=False)
-        for side, answer in zip((self.ours, self.theirs), self.last[target]):
-            if wait(side, answer.index, "20ms").index != answer.index:
-                self.note(target, "a blocking read ends with another index, and nothing has changed")
+        # Consul is not asked: its background sync rewrites unchanged services, which moves its index at any time.
+        if (index := wait(self.ours, before.index, "20ms").index) != before.index:
+            self.note(target, f"hearsay's index goes from {before.index} to {index} in a blocking read, and nothing has changed")
         self.change(change)
         self.read(("GET", target, None))
         after = self.last[target][0]

@@ -2,7 +2,7 @@
 sets, so that requests meet what earlier ones have made."""
 from urllib.parse import quote, urlencode
 
-SERVICES = ["web", "db", "api-2"]
+SERVICES = ["web", "db", "api-2", "pay.v1"]
 NOMAD_ID = "_nomad-task-5692355c-84fe-a99b-c070-fe09f696e2fd-group-payment-reconciliation-workers-payment-reconciliation-api-http"
 IDS = [*SERVICES, "web-1", "web 2", "db/1", NOMAD_ID + "-and-more"]
 CHECKS = ["c1", "c2", "mem", "service:web", "service:db", "service:web:1", "service:web-1", "service:web-1:2"]
@@ -68,7 +68,7 @@ class Requests:
         return self.rarely(check, {**check, "Nothing": 1}, {"TTL": "soon"}, {"TTL": "1h", "Status": "fine"}, {"Notes": "only"})
 
     def service(self):
-        service = {"Name": self.rarely(self.pick(*SERVICES), "", "a.b"), **self.some(
+        service = {"Name": self.rarely(self.pick(*SERVICES), ""), **self.some(
             0.5, ID=self.pick(*IDS), Port=self.pick(8001, 8002), Address=self.rarely(self.pick(*ADDRESSES), "10.0.0.256"),
             Tags=self.rarely(self.random.sample(TAGS, self.pick(0, 1, 3)), [f"t{i}" for i in range(100)]),
             Meta=self.pick({"env": "prod"}, {"env": "test", "x": ""}, {}))}

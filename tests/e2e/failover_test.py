@@ -239,6 +239,7 @@ def test_planned_switches_lose_nothing_and_a_missing_password_is_named(make_grou
     forgetful.call("CONFIG", "SET", "masterauth", "")
     done = check()
     assert done.returncode == 1 and done.stderr.startswith(f"{forgetful.name}: masterauth is not the password")
+    assert done.stderr.count("masterauth") == 1
     for node in group.servers:
         node.call("ACL", "SETUSER", "copier", "on", ">right", "+replconf", "+ping")
     copies = primary.info()["sync_full"]

@@ -184,6 +184,16 @@ def test_a_wrong_invitation_gets_its_error_and_changes_nothing(cluster):
     assert twin.ip in str(n1.members()["n2"])
 
 
+def test_another_member_at_the_address_of_an_invitation_says_that_it_has_not_issued_it(cluster):
+    n1, = closed_cluster(cluster)
+    line = invite(n1, "n2")
+    n1.kill()
+    n1.data.rename(cluster.directory / "lost")
+    run(n1.start(), f"identity init --key {cluster.directory}/other.pem")
+    run(n1, "identity require")
+    assert "has not issued this invitation" in refusal(agent(cluster, "n2"), line)
+
+
 def test_a_revoked_admitter_stays_out_and_its_members_stay_in(cluster):
     n1, n2, n3, n4 = closed_cluster(cluster, "full", "full", "full")
     n4.kill()

@@ -161,6 +161,8 @@ def test_every_view_shows_its_facts_and_a_command_that_works(cluster: Cluster, b
         "configuration": ("view=configuration&key=notes/today", ".side-by-side", "disk 3 is slow", "restarted n4"),
         "services": ("view=services", "main", "0 of 1", "bob warning"),
         "roles": ("view=roles", "main", "scheduler leads bob", "50.0 %"),
+        "rollouts": ("view=rollouts", "main", "There are no rollouts"),
+        "identities": ("view=identities", "main", "knows no identities"),
         "agent": ("view=agent", "main", "encrypts with", "unique in the cluster"),
     }
     browser.open(page_of(ada))
@@ -180,6 +182,19 @@ def test_every_view_shows_its_facts_and_a_command_that_works(cluster: Cluster, b
         wait_until(f"`{command}` works", lambda: ada.ask(*shlex.split(command)[1:], check=False).returncode == 0)
     asked = browser.run("return performance.getEntriesByType('resource').map(entry => entry.name)")
     assert asked and all(url.startswith(f"http://{ada.http}/v1/") for url in asked)
+
+
+def test_the_longest_ipv4_address_is_not_cut_off(cluster: Cluster, browser: Browser) -> None:
+    agent = cluster.hearsay("ada", tags={"role": "web"}).start()
+    for width, choices in ((1600, ""), (1280, ""), (1280, "member=ada"), (375, "")):
+        browser.open("about:blank")
+        browser.emulate(width)
+        browser.open(page_of(agent, choices))
+        browser.shows(ROW, agent.address)
+        hidden_px = browser.run("""const cell = document.querySelector(`.rows td[title="${arguments[0]}"]`);
+            cell.firstChild.data = "200.200.200.200:60000";
+            return cell.scrollWidth - cell.clientWidth""", agent.address)
+        assert hidden_px == 0, (width, choices)
 
 
 def test_it_names_a_line_that_is_broken_one_way(network_cluster: NetworkCluster, browser: Browser) -> None:
@@ -278,7 +293,7 @@ def test_a_halted_rollout_shows_its_reason_and_history(cluster: Cluster, browser
     agent.ask("kv", "put", "web/conf", "1")
     wait_until("it is halted", lambda: steps_until("halted"))
     browser.open(page_of(agent))
-    browser.choose("view=configuration")
+    browser.click("nav a", "Rollouts")
     browser.shows("main", "halted in stage 1 of 1: ada: <b>502</b>")
     browser.click("summary", "History")
     browser.shows("details", "halted")
@@ -363,6 +378,7 @@ def test_a_simulated_run_is_played_back(tmp_path: Path, browser: Browser) -> Non
 def test_identities_are_listed_with_their_warnings(cluster: Cluster, browser: Browser) -> None:
     agent = cluster.hearsay("ada", "--data-dir", cluster.directory / "data").start()
     agent.ask("identity", "init", "--key", str(cluster.directory / "owner.pem"))
-    browser.open(page_of(agent, "view=roles"))
+    browser.open(page_of(agent))
+    browser.click("nav a", "Identities")
     browser.shows("main", "admitter", "the shared key is still in use")
     browser.keep_screenshot("identities")

@@ -61,7 +61,7 @@ HTTP = {
     "write leader:a": ['PUT leader/a {"epoch":1,"address":"10.0.0.1:80"}', "DELETE leader/a?epoch=1"],
 }
 CONSUL = {
-    "": ["GET agent/self", "GET catalog/datacenters", "GET session/list"],
+    "": ["GET agent/self", "GET session/list"],
     "read members": ["GET agent/members", "GET catalog/nodes", "GET coordinate/nodes", "GET coordinate/node/n1"],
     "write agent": ["PUT agent/join/", "PUT agent/force-leave/a", "PUT agent/leave?ns=refused", "PUT agent/maintenance?enable=false",
                     'PUT agent/check/register {"Name":"a","TTL":"1h"}', "PUT agent/check/pass/a",
@@ -163,4 +163,4 @@ def test_the_tables_have_every_route():
     endpoints = re.findall(r'\{"([A-Z]+)",\s*"/v1/([^"]*)"', sources)
     assert len(endpoints) > 30
     public = [one for one in endpoints if '"' + " ".join(one) not in json.dumps(CONSUL)]
-    assert public == [("GET", "status/leader"), ("GET", "status/peers")]
+    assert sorted(public) == [("GET", "catalog/datacenters"), ("GET", "status/leader"), ("GET", "status/peers")]

@@ -266,6 +266,52 @@ def test_stopped_syncs_and_killed_ephemeral_members_count_until_they_are_replace
     assert "done: 2 members" in run(first, "kv put web/conf 4 --wait applied")
 
 
+@pytest.mark.parametrize("is_cut_first", [False, True])
+@pytest.mark.parametrize("fleet", ["network_cluster"], indirect=True)
+def test_a_rack_that_restarts_without_the_ephemeral_members_reports_no_success(fleet, is_cut_first):
+    rack = fleet.in_order(2)
+    jobs = [fleet.add("--set", "ephemeral=true") for _ in range(3)]
+    for job in jobs:
+        fleet.sync(job)
+    fleet.settle()
+    if is_cut_first:
+        fleet.cluster.part(rack, jobs)
+        wait_until("they are forgotten", lambda: all(len(agent.members()) == 2 for agent in rack), 90)
+    for _ in range(2):
+        for agent in rack:
+            agent.end(signal.SIGTERM)
+        fleet.cluster.part(rack, jobs)
+        for agent in rack:
+            agent.start()
+    wait_until("the syncs are back", lambda: rack[0].ask("rollout", "status", "web", check=False).stdout.count("passed") >= 2, 60)
+    run(rack[0], "wait")
+    assert "misses half of its cluster or more (n3, n4, n5)" in run(rack[0], "kv put web/conf 3 --wait applied --timeout 8s", 1)
+    assert [has(agent) for agent in rack] == ["2", "2"]
+    if is_cut_first:
+        for job in jobs[:2]:
+            run(rack[0], f"rollout skip web {job.name}")
+    else:
+        fleet.cluster.heal()
+    wait_until("it continues", lambda: all(has(agent) == "3" for agent in rack), 120)
+
+
+def test_ephemeral_members_that_left_while_the_other_participants_were_off_block_nothing(fleet):
+    rack = fleet.in_order(2)
+    bystander = fleet.add()
+    jobs = [fleet.add("--set", "ephemeral=true") for _ in range(3)]
+    for job in jobs:
+        fleet.sync(job)
+    wait_until("they take part", lambda: all(len(rollout(agent)["members"]) == 5 for agent in rack), 60)
+    for agent in (*rack, *jobs):
+        agent.end(signal.SIGTERM)
+    wait_until("they are forgotten", lambda: len(bystander.members()) == 3, 60)
+    for agent in rack:
+        agent.start()
+    wait_until("the syncs are back", lambda: rack[0].ask("rollout", "status", "web", check=False).stdout.count("passed") >= 2, 60)
+    run(rack[0], "kv put web/conf 3")
+    wait_until("it is applied", lambda: all(has(agent) == "3" for agent in rack), 90)
+
+
 def test_a_member_that_gets_the_tag_of_a_file_tries_it_and_can_halt_it(fleet, tmp_path):
     n1, n2 = fleet.add("--tag", "r=1"), fleet.add()
     (tmp_path / "conf").write_text("1")

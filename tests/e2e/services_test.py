@@ -227,7 +227,7 @@ def test_the_nearest_instance_is_first(cluster):
 
 REFUSED = (
     ("web", {"check": {"icmp": "127.0.0.1"}}, "icmp"),
-    ("web", {"check": {"udp": "127.0.0.1:53", "interval": "1s"}}, "is not supported"),
+    ("web", {"check": {"os_service": "web", "interval": "1s"}}, "is not supported"),
     ("web", {"check": {"interval": "1s"}}, "it does not say what to check"),
     ("web", {"check": {"run": ["/bin/true"]}}, "commands come only from the configuration"),
     ("web.eu", {}, "is not a valid name for a service"),
@@ -239,10 +239,10 @@ REFUSED = (
 
 def test_a_registration_that_cannot_work_is_refused_with_its_reason(cluster):
     agent, = discovering(cluster, 1)
-    for name, more, complaint in REFUSED:
+    for name, more, error in REFUSED:
         with pytest.raises(urllib.error.HTTPError) as refused:
             agent.api("PUT", "/v1/instances/web", {"name": name, "port": 80, **more})
-        assert refused.value.code == 400 and complaint in refused.value.read().decode(), (name, more)
+        assert refused.value.code == 400 and error in refused.value.read().decode(), (name, more)
     assert not agent.api("GET", "/v1/services")["services"]
 
 

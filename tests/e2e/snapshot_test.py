@@ -163,7 +163,8 @@ def test_new_machines_get_the_last_good_version_and_the_halt_stays(fleet, kind, 
     assert rollout(first)["state"] == "halted"
     roll_out(first, kind, "later", "applied")
     if backup == "snapshot":
-        assert "gets the snapshot's last good version" in run(first, f"snapshot restore {path} --replace")
+        said = run(first, f"snapshot restore {path} --replace")
+        assert "gets the snapshot's last good version" in said and "web/ --wait` follows its rollout" in said
         wait_until("all are back", lambda: [has(one) for one in agents] == ["good"] * 3)
     assert not any("bad" in seen(one) for one in agents)
 
@@ -189,6 +190,7 @@ def test_no_sync_tries_what_an_interrupted_restore_has_left_of_a_large_version(f
     wait_until("it has the good one", lambda: seen(small) == "good")
     assert (rollout(small)["state"], run(small, "kv get web/conf")) == ("halted", "bad")
     assert "restored only in part" in run(small, "rollout resume web", 1)
+    assert rollout(small)["reason"] == "a snapshot is restored only in part; repeat `hearsay snapshot restore`", "a stored format"
     write(small, "web/conf", b"corrected")
     wait_until("another part of a version is halted, too", lambda: rollout(small)["state"] == "halted")
     assert "///restoring" in run(small, "rollout resume web", 1) and seen(small) == "good"

@@ -13,6 +13,7 @@ from hearsay_failover.decisions.promotion import Blocked, choose, chosen_by_oper
 from hearsay_failover.decisions.replicas import StrandedWriters, is_deposed, is_offset_due, is_worth_storing, next_mark, next_to_follow
 from hearsay_failover.decisions.setups import Inspection, warn_of_servers, warn_of_size, warn_of_voters
 from hearsay_failover.decisions.steps import Action, Situation, next_step
+from hearsay_failover.servers.errors import Refusal
 from hearsay_failover.servers.marks import decode_mark, encode_mark
 from hearsay_failover.settings import Group
 
@@ -308,3 +309,11 @@ def test_a_mark_has_both_formats_and_a_later_one_is_refused():
     ([restarted("a"), replica("b")], False, True, False)])  # it answers here, so nobody knows better
 def test_a_primary_out_of_reach_is_down_for_clients_unless_others_know_better(views, was_reached, is_upheld, expected):
     assert works_out_of_reach(group(silence=2), ("a", 1), by_name(views), was_reached, is_upheld) is expected
+
+
+@pytest.mark.parametrize("line, code", [
+    ("ERR unknown command 'FCALL_RO'", "UNKNOWN"), ("ERR Unknown subcommand", "UNKNOWN"), ("ERR Function not found", "NOFUNCTION"),
+    ("ERR AUTH <password> called without any password configured", "NOPASSWORD"), ("ERR syntax error", "ERR"),
+    ("NOAUTH Authentication required.", "NOAUTH")])
+def test_errors_of_redis_without_a_code_of_their_own_get_one(line, code):
+    assert Refusal(line).code == code

@@ -121,6 +121,14 @@ def test_an_include_from_a_higher_layer_is_found(checkout):
     assert "src/wire/planted.cc:1: must not include agent/agent.h" in checkout.failure_of("script/lint")
 
 
+def test_another_word_for_error_and_a_variable_called_one_are_found(checkout):
+    for name in ("src/settings/node_settings.cc", "src/runtime/host/member_settings.cc"):  # an earlier check reads them
+        checkout.write(name, "")
+    checkout.write("src/wire/planted.cc", "int last_fault;\nint one;\n")
+    output = checkout.failure_of("script/lint")
+    assert "src/wire/planted.cc:1: last_fault: say error" in output and "src/wire/planted.cc:2: one: name it" in output, output
+
+
 def test_a_core_that_reads_the_clock_or_keeps_a_global_is_found(checkout):
     checkout.write("src/services/planted.cc", """
         extern "C" long clock();

@@ -19,13 +19,13 @@ def tree(tmp_path, monkeypatch):
     (tmp_path / "script/layers.txt").write_text((ROOT / "script/layers.txt").read_text())
     (tmp_path / "docs").symlink_to(ROOT / "docs")
 
-    def faults(check, name, content):
+    def errors(check, name, content):
         path = tmp_path / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(content)
         return list(check([name]))
 
-    return faults
+    return errors
 
 
 @pytest.mark.parametrize("name, header", [
@@ -38,6 +38,7 @@ def tree(tmp_path, monkeypatch):
     ("src/base/x.h", "boost/../gossip.h"),  # an unknown folder
     ("examples/x.cc", "runtime/net/udp.h"),
     ("src/membership/swim/probe.cc", "membership/swim/refute.h"),  # a component that calls another one
+    ("src/experiments/plan/x.cc", "cli/options.h"),
     ("src/services/kv/x.h", "services/queries/y.h"),
 ])
 def test_an_edge_that_is_not_allowed_is_found(tree, name, header):
@@ -110,16 +111,16 @@ def test_a_test_whose_name_is_no_rule_is_found(tree):
 
 
 def test_a_knob_without_a_key_is_found(tree):
-    def faults(config):
+    def errors(config):
         return tree(lint.check_knobs, "include/hearsay/config.h", config)
 
     for name in ("include/hearsay/heartbeat.h", "include/hearsay/admission.h", "src/settings/node_settings.cc",
                  "src/runtime/host/member_settings.cc"):
         tree(lambda _: [], name, (ROOT / name).read_text())
     config = (ROOT / "include/hearsay/config.h").read_text()
-    assert not faults(config)
-    assert faults(config.replace("struct SwimConfig {\n", "struct SwimConfig {\n  std::uint8_t courage = 3;  // 1 .. 4\n"))
-    assert faults(config.replace("struct Config {\n", "struct Config {\n  std::map<int, int> courage{};\n"))
+    assert not errors(config)
+    assert errors(config.replace("struct SwimConfig {\n", "struct SwimConfig {\n  std::uint8_t courage = 3;  // 1 .. 4\n"))
+    assert errors(config.replace("struct Config {\n", "struct Config {\n  std::map<int, int> courage{};\n"))
 
 
 def test_unfinished_work_is_found(tree):
@@ -145,8 +146,31 @@ def test_components_use_what_the_table_says_they_use():
         assert not [other for other in others if f'#include "{other}' not in sources], component
 
 
-@pytest.mark.parametrize("space, faults", [("hearsay::agent", 1), ("hearsay::agent::consul", 1), ("hearsay::cli", 0)])
-def test_a_private_constant_must_not_hide_that_of_a_header(tree, space, faults):
+@pytest.mark.parametrize("space, errors", [("hearsay::agent", 1), ("hearsay::agent::consul", 1), ("hearsay::cli", 0)])
+def test_a_private_constant_must_not_hide_that_of_a_header(tree, space, errors):
     tree(lint.check_constants, "src/agent/x.h", "namespace hearsay::agent {\ninline constexpr int kPort = 1;\n}\n")
     tree(lint.check_constants, "src/agent/y.cc", f"namespace {space} {{\nnamespace {{\nconstexpr int kPort = 2;\n}}}}\n")
-    assert len(list(lint.check_constants(["src/agent/x.h", "src/agent/y.cc"]))) == faults
+    assert len(list(lint.check_constants(["src/agent/x.h", "src/agent/y.cc"]))) == errors
+
+
+@pytest.mark.parametrize("name, code, is_allowed", [
+    ("src/wire/x.cc", "int fault;", False),
+    ("src/wire/x.cc", "int kTroubleMax = 1'000, b = 2'000;", False),
+    ("src/wire/x.cc", "bool fault_of_packet();", False),
+    ("include/hearsay/x.h", "struct DiskFault;", False),
+    ("src/sim/x.cc", "void complain();", False),
+    ("src/sim/x.cc", "for (auto& one : all) {}", False),
+    ("src/sim/x.cc", "Fault next_fault;", True),
+    ("src/wire/x.cc", "int kDefault, by_default, one_way;  // one fault", True),
+    ("src/wire/x.cc", 'print("fault", R"(a "\ntrouble)");', True),
+    ("src/wire/x.cc", "Link::Fault kind = link.fault; fault_of_kv_key(key);", True),
+    ("failover/x.py", "def complain(): pass", False),
+    ("failover/x.py", "try: pass\nexcept OSError as fault: pass", False),
+    ("failover/x.py", "self.last_obstacle = None", False),
+    ("bindings/x.py", "def convert(one): pass", False),
+    ("bindings/x.py", "print(f'{[1 for one in items]}')", False),
+    ("failover/x.py", "default = status['troubles']  # one fault", True),
+    ("tests/x.py", "fault = 'kill'", True),
+])
+def test_names_use_the_words_of_the_project(tree, name, code, is_allowed):
+    assert bool(tree(lint.check_names, name, code)) != is_allowed

@@ -22,6 +22,7 @@
 
 #include "base/rng.h"
 #include "runtime/net/seal.h"
+#include "wire/encoded.h"
 #include "wire/envelope.h"
 #include "wire/memberlist.h"
 #include "wire/serf.h"
@@ -127,7 +128,7 @@ class Attack {
       case 8:
         return wrapped(other_label_, ping());
       case 9:
-        return encoded(wire::Ack{SeqNo{static_cast<std::uint32_t>(rng_.next())}, {}});
+        return wire::encoded(wire::Ack{SeqNo{static_cast<std::uint32_t>(rng_.next())}, {}});
       case 10:
         return foreign_ping_req();
       default:
@@ -156,20 +157,13 @@ class Attack {
         return frame;
       }
       case 6:
-        return encoded(wire::PushPullHeader{1'000'000, 20'000'000, true});
+        return wire::encoded(wire::PushPullHeader{1'000'000, 20'000'000, true});
       default:
         return invented_table(5000);
     }
   }
 
  private:
-  template <class Message>
-  static Bytes encoded(const Message& message) {
-    Bytes bytes;
-    base::ByteWriter writer(bytes);
-    wire::encode(writer, message);
-    return bytes;
-  }
   Bytes wrapped(const wire::Envelope& envelope, const Bytes& message) {
     const ByteView parts[] = {message};
     Bytes out;
@@ -195,13 +189,14 @@ class Attack {
   }
   Bytes ping() {
     const std::uint32_t seq = static_cast<std::uint32_t>(rng_.next());
-    return encoded(wire::Ping{SeqNo{seq}, {}, foreign().ip_view(), 7946, "stranger"});
+    return wire::encoded(wire::Ping{SeqNo{seq}, {}, foreign().ip_view(), 7946, "stranger"});
   }
   Bytes foreign_ping_req() {
     const Address victim = foreign();
     const std::uint32_t seq = static_cast<std::uint32_t>(rng_.next());
-    return encoded(wire::IndirectPing{SeqNo{seq}, victim.ip_view(), 7946, rng_.bounded(2) == 0 ? "n1" : "nobody",
-                                      rng_.bounded(2) == 0, victim.ip_view(), 7946, "stranger"});
+    return wire::encoded(wire::IndirectPing{SeqNo{seq}, victim.ip_view(), 7946,
+                                            rng_.bounded(2) == 0 ? "n1" : "nobody", rng_.bounded(2) == 0,
+                                            victim.ip_view(), 7946, "stranger"});
   }
   // An address where nobody answers: one for documentation, or another port of our own.
   Address foreign() {
@@ -216,7 +211,7 @@ class Attack {
     for (unsigned i = 0; i < count; ++i) {
       const std::string name = "invented" + std::to_string(++number_);
       const Address at = foreign();
-      const Bytes alive = encoded(wire::Alive{Incarnation{1}, name, at.ip_view(), at.port, {}, kVersions});
+      const Bytes alive = wire::encoded(wire::Alive{Incarnation{1}, name, at.ip_view(), at.port, {}, kVersions});
       packet.push_back(static_cast<std::uint8_t>(alive.size() >> 8));
       packet.push_back(static_cast<std::uint8_t>(alive.size()));
       bodies.insert(bodies.end(), alive.begin(), alive.end());
@@ -238,7 +233,7 @@ class Attack {
       table.nodes.push_back(
           {names[i], addresses[i].ip_view(), addresses[i].port, {}, Incarnation{1}, state, kVersions});
     }
-    return encoded(table);
+    return wire::encoded(table);
   }
 
   base::Rng rng_;

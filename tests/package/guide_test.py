@@ -53,17 +53,32 @@ def follow(debian, script):
     return wait_until(f"this works on {debian.ip}:\n{script}", succeeds).stdout
 
 
+def start_syncs(machines, script):
+    """Leaves the example running on these machines, and returns when each has written its files."""
+    for debian in machines:
+        debian.write("/srv/sync.sh", script)
+        debian.sh("systemd-run sh /srv/sync.sh")
+    for debian in machines:
+        follow(debian, "cat /srv/app/limit")
+
+
 def test_the_commands_of_the_guide_work(machines):
     n1, n2, n3 = machines.values()
     printed = ""
     for where, script in EXAMPLES:
         if "hs1-..." in script:
             script = script.replace("hs1-...", re.search(r"hs1-\S+", printed)[0])
-        for name in re.findall(r"n\d", where):
-            printed += follow(machines[name], script)
+        chosen = [machines[name] for name in re.findall(r"n\d", where)]
+        if "second terminal" in where:
+            start_syncs(chosen, script)
+        else:
+            printed += "".join(follow(debian, script) for debian in chosen)
 
     wait_until("n3 is back", lambda: n1.out("hearsay members").count("alive") == 3)
     assert n2.out("stat -c '%U %a' /var/lib/hearsay/identity") == "hearsay 600"
     wait_until("the service is healthy", lambda: "passing" in n3.sh("hearsay services web", check=False).stdout)
-    assert (n3.out("cat /etc/app/limit"), n3.out("hearsay kv get app/limit")) == ("250", "300")
+    assert (n3.out("cat /etc/app/limit"), n3.out("hearsay kv get app/limit")) == ("250", "400")
+    for line in ("halted in stage 1 of 2", "5000 was rejected", "done: 3 members have applied it"):
+        assert line in printed
+    assert [debian.out("cat /srv/app/limit") for debian in machines.values()] == ["400"] * 3
     assert n3.out("sha256sum /srv/release.tar") == n1.out("sha256sum /srv/release.tar")

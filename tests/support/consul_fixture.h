@@ -146,7 +146,8 @@ class ConsulTest : public testing::Test {
   // ---- the catalogue ----
   FoundInstance& put(const std::string& member, const std::string& id, Health health, std::vector<std::string> tags,
                      Health member_health = Health::passing) {
-    std::erase_if(instances_, [&](const FoundInstance& one) { return one.member == member && one.id == id; });
+    std::erase_if(instances_,
+                  [&](const FoundInstance& instance) { return instance.member == member && instance.id == id; });
     FoundInstance instance;
     instance.service = id.substr(0, id.find('-'));
     instance.id = id;
@@ -162,7 +163,7 @@ class ConsulTest : public testing::Test {
     instance.created = instance.changed = ++version_;
     versions_[service_key(instance.service)] = version_;
     instances_.push_back(instance);
-    std::ranges::sort(instances_, {}, [](const FoundInstance& one) { return one.member + " " + one.id; });
+    std::ranges::sort(instances_, {}, [](const FoundInstance& found) { return found.member + " " + found.id; });
     return *std::ranges::find(instances_, version_, &FoundInstance::changed);
   }
   void tell_service(const std::string& service) {
@@ -194,17 +195,18 @@ class ConsulTest : public testing::Test {
   }
 
   std::any on_question(const std::any& question) const {
-    if (const auto* one = std::any_cast<ReadService>(&question)) {
-      const std::string key = service_key(one->service);
+    if (const auto* read = std::any_cast<ReadService>(&question)) {
+      const std::string key = service_key(read->service);
       if (!versions_.contains(key)) return std::shared_ptr<const ServiceView>();
-      auto view = std::make_shared<ServiceView>(ServiceView{one->service, versions_.at(key), {}});
+      auto view = std::make_shared<ServiceView>(ServiceView{read->service, versions_.at(key), {}});
       std::ranges::copy_if(instances_, std::back_inserter(view->instances),
                            [&](const FoundInstance& instance) { return service_key(instance.service) == key; });
       return std::shared_ptr<const ServiceView>(std::move(view));
     }
     if (std::any_cast<ListServices>(&question) != nullptr) {
       std::map<std::string, std::set<std::string>> tags;
-      for (const FoundInstance& one : instances_) tags[one.service].insert(one.tags.begin(), one.tags.end());
+      for (const FoundInstance& instance : instances_)
+        tags[instance.service].insert(instance.tags.begin(), instance.tags.end());
       ServiceList list{version_, {}};
       for (const auto& [name, all] : tags) list.services.push_back({name, {all.begin(), all.end()}, 0, 0, 0, 1});
       return list;
@@ -212,7 +214,7 @@ class ConsulTest : public testing::Test {
     if (const auto* of_member = std::any_cast<ReadInstances>(&question)) {
       std::vector<FoundInstance> out;
       std::ranges::copy_if(instances_, std::back_inserter(out),
-                           [&](const FoundInstance& one) { return one.member == of_member->member; });
+                           [&](const FoundInstance& instance) { return instance.member == of_member->member; });
       return out;
     }
     if (std::any_cast<ReadNearest>(&question) != nullptr) return std::vector<Distance>{{"n3", {}}, {"n2", {}}};
@@ -255,7 +257,8 @@ class ConsulTest : public testing::Test {
       static_cast<ServiceInstance&>(put("n1", given.id, given.health, given.tags)) = given;
       versions_[service_key(given.service)] = version_;
     } else if (const auto* gone = std::any_cast<DeregisterService>(&command)) {
-      std::erase_if(instances_, [&](const auto& one) { return one.member == "n1" && one.id == gone->id; });
+      std::erase_if(instances_,
+                    [&](const auto& instance) { return instance.member == "n1" && instance.id == gone->id; });
       versions_[service_key(gone->id)] = ++version_;
     } else if (const auto* own = std::any_cast<PublishMemberChecks>(&command)) {
       facts_["n1"].checks = own->checks;

@@ -3,15 +3,11 @@
 
 #include "wire/messages.h"
 
+#include "wire/encoded.h"
+
 namespace hearsay::tests {
 
-template <class Message>
-Bytes encoded(const Message& message) {
-  Bytes bytes;
-  base::ByteWriter out(bytes);
-  encode(out, message);
-  return bytes;
-}
+using wire::encoded;
 
 inline const Bytes kLocalhost = {127, 0, 0, 1};
 

@@ -108,7 +108,36 @@ def commands_of(program):
     return found
 
 
+# The manual page now lists their flags with each subcommand, and only those that have an effect there.
+FORMER_ACTIONS = {
+    "state": [["get", "n1"], ["get", "n1", ""], ["set", "a", "1"], ["publish", "a=1"], ["delete", "a"], ["watch"]],
+    "keys": [["list"], ["rotate"], *([action, *key] for action in ("install", "use", "remove") for key in ([], [KEY]))],
+}
+
+
 def test_each_command_still_has_its_flags():
     present = commands_of(HEARSAY)
     for command, flags in commands_of(RELEASED).items():
-        assert flags <= present.get(command, set()), command
+        if command.removeprefix("hearsay ") not in FORMER_ACTIONS:
+            assert flags <= present.get(command, set()), command
+
+
+@pytest.mark.parametrize("command", FORMER_ACTIONS)
+def test_an_action_that_became_a_subcommand_takes_each_flag_as_the_release_does(command, tmp_path):
+    (tmp_path / "key").write_text(KEY)
+    no_agent = f"unix:{tmp_path}/none"
+    values = {"--http": [no_agent], "--token-file": [tmp_path / "key"], "--ca-file": [tmp_path / "key"],
+              "--key-file": [tmp_path / "key"], "--format": ["json"], "--ttl": ["1m"], "--if-version": ["1"],
+              "--wait": ["all"], "--timeout": ["1s", "--wait", "all"]}
+
+    def is_wrong_usage(program, words):
+        done = subprocess.run([program, command, *words], env={"HEARSAY_HTTP_ADDR": no_agent}, capture_output=True,
+                              timeout=ANSWER_SECONDS, check=False)
+        return done.returncode == 2
+
+    for flag in commands_of(RELEASED)[f"hearsay {command}"]:
+        option = [flag, *values.get(flag, [])]
+        lines = [line for action in FORMER_ACTIONS[command] for line in (action + option, option + action)]
+        accepted = [line for line in lines if not is_wrong_usage(RELEASED, line)]
+        assert accepted, flag
+        assert [line for line in accepted if is_wrong_usage(HEARSAY, line)] == []

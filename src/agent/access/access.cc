@@ -1,5 +1,6 @@
 #include "agent/access/access.h"
 
+#include <openssl/crypto.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -17,13 +18,8 @@ constexpr unsigned kOverflowUser = 65534;
 
 // Takes the same time for every guess of this length, so that the time does not tell how much of it is right.
 bool is_same(std::string_view given, std::string_view token) {
-  if (token.empty() || given.size() != token.size()) return false;
-  unsigned difference = 0;
-  for (std::size_t i = 0; i < token.size(); ++i) {
-    difference |=
-        static_cast<unsigned>(static_cast<unsigned char>(given[i]) ^ static_cast<unsigned char>(token[i]));
-  }
-  return difference == 0;
+  return !token.empty() && given.size() == token.size() &&
+         CRYPTO_memcmp(given.data(), token.data(), token.size()) == 0;
 }
 
 }  // namespace

@@ -56,6 +56,7 @@ class Access {
   static std::string token_id(const http::Request& request);
   // Whether it is in one of the two token files.
   bool is_token(std::string_view text) const;
+  bool protects_reads() const { return !read_token_.empty(); }
   bool operator==(const Access&) const = default;
 
  private:

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/checks/consul_names.h"
 #include "base/ascii.h"
 #include "base/listed.h"
 #include "base/utf8.h"
@@ -49,8 +50,12 @@ Result<Scope> parse_scope(std::string_view text, Mode mode) {
   if (name.find_first_of("*?{[|^$") != std::string::npos)
     return wrong("is not a name or a prefix", "only a * at the end stands for any text");
   if (scope.resource == Resource::service &&
-      name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos)
-    return wrong("matches no service", "their names have only letters, digits, - and _");
+      name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos) {
+    std::string cure = "their names have only letters, digits, - and _";
+    if (scope.extent == Scope::exact)
+      cure += "; for the service with this name in Consul's API, write \"service:" + catalogue_name_of(name) + "\"";
+    return wrong("matches no service", cure);
+  }
   if (const Scope behind = scopes_behind(mode, scope).front(); behind != scope)
     return wrong("is used by hearsay itself", "writing there needs \"" + scope_text(behind) + "\"");
   return scope;
@@ -91,7 +96,7 @@ std::optional<Error> Grants::refusal(const Needs& needs) const {
     const std::string mode = name_of(need.mode);
     std::vector<Scope> similar = write;
     if (need.mode == Mode::read) similar.insert(similar.end(), read.begin(), read.end());
-    std::erase_if(similar, [&](const Scope& one) { return one.resource != missing->resource; });
+    std::erase_if(similar, [&](const Scope& scope) { return scope.resource != missing->resource; });
     const std::string instead =
         similar.empty() ? "" : "it may " + mode + " " + base::listed(scope_texts(similar)) + "; for more, ";
     return Error{Errc::refused,

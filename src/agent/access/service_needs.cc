@@ -12,8 +12,11 @@ Needs needs_of_instance(const LocalServices& local, const std::string& id, Mode 
 }
 
 Needs needs_of_check(const LocalServices& local, const std::string& id) {
-  const auto owner = local.owner_of_check(id);
-  return owner ? needs_of_instance(local, *owner) : Needs{need_for_some(Mode::write, Resource::service)};
+  Needs needs;
+  for (const std::string& owner : local.owners_of_check(id)) {
+    for (const Need& need : needs_of_instance(local, owner)) needs.push_back(need);
+  }
+  return needs.empty() ? Needs{need_for_some(Mode::write, Resource::service)} : needs;
 }
 
 Needs needs_of_registration(const LocalServices& local, const Result<ServiceDefinition>& service) {

@@ -30,7 +30,8 @@ namespace hearsay::agent {
 void AccessFigures::fields(Fields& to) const {
   to.number("tokens", tokens, "tokens that were created on this agent and are not revoked");
   to.number("refused_total", refusals, "requests that were refused or ended because a permission was missing");
-  to.number("file_fault", is_faulty ? 1 : 0, "1: tokens.json cannot be read, or a revocation is not saved yet");
+  to.number("file_fault", has_file_error ? 1 : 0,
+            "1: tokens.json cannot be read, or a revocation is not saved yet");
 }
 
 TokenStore::TokenStore(boost::asio::io_context& loop, std::string path, std::function<void()> on_changed)
@@ -49,8 +50,8 @@ Result<void> TokenStore::load() {
   if (!parsed) return Failure(parsed.error());
   if (api::check_json(*parsed, api::kShape<api::SavedTokens>))
     return fail(Errc::io, "it is damaged, or of a later version");
-  for (const api::SavedToken& one : api::from_json<api::SavedTokens>(*parsed).tokens)
-    entries_.push_back({{one.id, one.role, one.description, one.created}, one.sha256});
+  for (const api::SavedToken& token : api::from_json<api::SavedTokens>(*parsed).tokens)
+    entries_.push_back({{token.id, token.role, token.description, token.created}, token.sha256});
   return {};
 }
 
@@ -65,7 +66,7 @@ std::vector<std::string> TokenStore::warnings(const std::vector<Role>& roles) co
   for (const Entry& entry : entries_) missing.insert(entry.about.role);
   for (const Role& role : roles) missing.erase(role.name);
   std::vector<std::string> out;
-  if (const auto error = fault()) out.push_back(describe(*error));
+  if (const auto found = error()) out.push_back(describe(*found));
   for (const std::string& name : missing)
     out.push_back(
         "there is no role " + name +
@@ -89,7 +90,7 @@ void TokenStore::add(Entry entry, const Done& done) {
 
 void TokenStore::revoke(const std::string& id, const Done& done) {
   if (!erase(id)) {
-    return done(Failure(fault().value_or(Error{
+    return done(Failure(error().value_or(Error{
         Errc::not_found, "this agent has no token with this ID",
         "`hearsay token list` shows the IDs; a token in `token_files` ends when you remove its file and reload"})));
   }

@@ -20,7 +20,7 @@ struct AccessFigures {
   std::string line() const { return std::to_string(tokens) + " tokens"; }
   std::uint64_t tokens = 0;
   std::uint64_t refusals = 0;
-  bool is_faulty = false;
+  bool has_file_error = false;
 };
 
 // Belongs to the loop's thread.
@@ -43,7 +43,7 @@ class TokenStore {
   const std::vector<Entry>& entries() const { return entries_; }
   std::map<std::string, std::string> roles_by_hash() const;
   // Why the file could not be read, or lacks a revocation.
-  std::optional<Error> fault() const { return unreadable_ ? unreadable_ : unsaved_; }
+  std::optional<Error> error() const { return unreadable_ ? unreadable_ : unsaved_; }
   // That, and the roles of tokens that are not among these.
   std::vector<std::string> warnings(const std::vector<Role>& roles) const;
 

@@ -12,7 +12,7 @@ namespace {
 api::Aggregate aggregate_view(const Aggregate& found, double share) {
   const Figure median = found.quantile(0.5).value();
   const Figure quantile = found.quantile(share).value();
-  const auto uncounted = [](const LeftOut& one) { return api::Uncounted{one.member, name_of(one.why)}; };
+  const auto uncounted = [](const LeftOut& member) { return api::Uncounted{member.member, name_of(member.why)}; };
   return {.of = describe(found.of),
           .count = found.count.value,
           .sum = found.sum.value,

@@ -166,7 +166,7 @@ TEST_F(ApiTest, settings_in_force_are_told_with_their_source) {
   EXPECT_EQ(sources.at("tags"), "run time");
 }
 
-TEST_F(ApiTest, a_reload_answers_with_what_changed_or_with_all_faults) {
+TEST_F(ApiTest, a_reload_answers_with_what_changed_or_with_all_errors) {
   EXPECT_EQ(ask("POST", "/v1/reload").status, 409u) << "nothing to reload with";
   Reloaded result;
   self_.reload = [&result](const auto& done) { done(result); };
@@ -176,7 +176,7 @@ TEST_F(ApiTest, a_reload_answers_with_what_changed_or_with_all_faults) {
   EXPECT_EQ(done.status, 200u);
   EXPECT_EQ(done.body.at("changed").as_array().size(), 1u);
   EXPECT_EQ(done.body.at("needs_restart").at(0).as_string(), "bind");
-  result.faults = {{"a.toml:1", "nmae", "there is no such key", "did you mean name?"},
+  result.errors = {{"a.toml:1", "nmae", "there is no such key", "did you mean name?"},
                    {"a.toml:2", "bind", "bad", ""}};
   const auto refused = ask("POST", "/v1/reload");
   EXPECT_EQ(refused.status, 400u);
@@ -368,7 +368,7 @@ TEST_F(ApiTest, why_of_somebody_forgotten_or_unknown) {
   EXPECT_EQ(unknown.error("cause"), "no member is called \"nobody\"");
 }
 
-TEST_F(ApiTest, info_names_links_in_trouble_and_name_conflicts) {
+TEST_F(ApiTest, info_names_broken_links_and_name_conflicts) {
   Link& link = cluster_.node.links.emplace_back();
   link.self = "n3";
   link.member = "n1";

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/text.h"
+#include "api/text.h"
+#include "base/duration_text.h"
 #include "base/listed.h"
 
 namespace hearsay::agent {
@@ -71,14 +72,14 @@ std::optional<WallTime> farewell_time(const MemberHistory& story, Incarnation ru
 }
 
 // Follows "it is alive".
-std::string recent_trouble(const MemberHistory& story, Incarnation present) {
+std::string recent_incident(const MemberHistory& story, Incarnation present) {
   std::string before;
   std::string text;
   unsigned restarts = 0;
   for (const Notice* notice : story.changes) {
     const MemberChange& change = MemberHistory::change_in(*notice);
     const What what = change.what;
-    const std::string at = time_text(notice->at.wall);
+    const std::string at = api::time_text(notice->at.wall);
     if (what == What::refuted) text = ": it was suspected, and objected at " + at;
     if (what == What::joined)
       text = (before.empty() ? ": it joined at " : ": it " + before + ", and came back at ") + at;
@@ -98,7 +99,7 @@ std::string recent_trouble(const MemberHistory& story, Incarnation present) {
 
 std::string cut_off_text(const CutOff& cut_off, Now now) {
   return std::to_string(cut_off.lost) + " members have failed since " +
-         time_text(now.wall - (now.steady - cut_off.since)) + ": perhaps it is this node that is cut off";
+         api::time_text(now.wall - (now.steady - cut_off.since)) + ": perhaps it is this node that is cut off";
 }
 
 std::string cause_of(const Member* row, const std::vector<Notice>& history, const Explanation& told, Now now) {
@@ -128,7 +129,7 @@ std::string cause_of(const Member* row, const std::vector<Notice>& history, cons
            (told.unreadable->plaintext ? "not encrypted"
             : old_key.empty()          ? "encrypted with a key that this agent does not have"
                                        : "encrypted with an old key, " + old_key) +
-           " (the last of it " + duration_text(ago) +
+           " (the last of it " + base::duration_text(ago) +
            " ago). Give the side that missed the last change of the keys the keyring file of the other, and "
            "restart it";
   }
@@ -138,13 +139,13 @@ std::string cause_of(const Member* row, const std::vector<Notice>& history, cons
   }
   if (row->unreachable_since) {
     return name + " is unreachable: its zone " + row->zone + " is cut off since " +
-           time_text(now.wall - (now.steady - *row->unreachable_since)) + ". It was " + name_of(row->status) +
+           api::time_text(now.wall - (now.steady - *row->unreachable_since)) + ". It was " + name_of(row->status) +
            " then, and only its own zone can find it failed";
   }
   switch (row->status) {
     case Status::failed:
       if (const auto at = farewell_time(story, row->incarnation))
-        return name + " has failed: it stopped in order at " + time_text(*at) + ", and has not come back";
+        return name + " has failed: it stopped in order at " + api::time_text(*at) + ", and has not come back";
       return because(" has failed", {What::failed});
     case Status::left:
       return because(" has left", {What::left, What::leaving});
@@ -152,7 +153,7 @@ std::string cause_of(const Member* row, const std::vector<Notice>& history, cons
       return name + " is about to leave: it said so itself";
     case Status::suspect:
       if (row->excuse) {
-        const std::string until = time_text(now.wall - (now.steady - row->excuse->until));
+        const std::string until = api::time_text(now.wall - (now.steady - row->excuse->until));
         return because((" is silent, and nobody calls it failed before " + until).c_str(), {What::excused});
       }
       return because(" is suspected, and may still refute that", {What::suspected});
@@ -162,7 +163,7 @@ std::string cause_of(const Member* row, const std::vector<Notice>& history, cons
   if (row->is_self) return name + " is this agent itself, and alive";
   if (!told.links.empty()) return name + " is alive, but " + describe(told.links.front());
   return name + " is alive" + (row->zone.empty() ? "" : " in zone " + row->zone) +
-         recent_trouble(story, row->incarnation);
+         recent_incident(story, row->incarnation);
 }
 
 }  // namespace hearsay::agent

@@ -90,7 +90,7 @@ TEST_F(Cause, an_excuse_says_how_long_it_holds) {
             "says n2");
 }
 
-TEST_F(Cause, the_last_trouble_of_a_healthy_member_is_told) {
+TEST_F(Cause, the_last_incident_of_a_healthy_member_is_told) {
   EXPECT_EQ(said(), "n7 is alive, and nobody doubts it");
   happened(What::joined, Evidence::Source::gossip);
   EXPECT_EQ(said(), "n7 is alive: it joined at 2001-09-09T01:46:40.000Z");
@@ -106,7 +106,7 @@ TEST_F(Cause, the_last_trouble_of_a_healthy_member_is_told) {
   EXPECT_EQ(said(), "n7 is alive: it had failed, and came back at 2001-09-09T01:46:40.000Z");
 }
 
-TEST_F(Cause, a_broken_link_is_the_trouble_of_a_member_that_is_well) {
+TEST_F(Cause, a_broken_link_is_reported_for_a_member_that_is_well) {
   Link& link = told_.links.emplace_back();
   link.self = "n1";
   link.member = "n7";

@@ -5,7 +5,6 @@
 #include "agent/api/files.h"
 #include "agent/api/preconditions.h"
 #include "agent/api/views.h"
-#include "agent/text.h"
 #include "runtime/transfer/waiting.h"
 
 namespace hearsay::agent {
@@ -17,15 +16,15 @@ constexpr Duration kCountPausePerMember = std::chrono::milliseconds(1);
 
 api::WaitResult file_holders_view(const FileStatus& status, const Holders& wanted, Duration took) {
   api::WaitCounts counts{needed(wanted, status.members), status.held, status.members, status.others};
-  for (const FileStatus::Lacking& one : status.lacking) {
-    if (counts.missing.size() < kMissingToldMax) counts.missing.push_back(one.member);
+  for (const FileStatus::Lacking& lacking : status.lacking) {
+    if (counts.missing.size() < kMissingToldMax) counts.missing.push_back(lacking.member);
   }
   counts.more = status.lacking.size() > counts.missing.size();
   counts.took_ms = whole_ms(took);
-  auto fault = transfer::fault_of_wait(wanted, status.members);
-  if (!fault && counts.held < counts.needed)
-    fault = Error{Errc::timed_out, status.line(), "the transfer continues; `hearsay file status` shows it"};
-  return {.counts = counts, .error = fault ? std::optional(error_view(*fault)) : std::nullopt};
+  const auto error = transfer::why_wait_continues(
+      wanted, status.held, status.members,
+      {Errc::timed_out, status.line(), "the transfer continues; `hearsay file status` shows it"});
+  return {.counts = counts, .error = error ? std::optional(error_view(*error)) : std::nullopt};
 }
 
 }  // namespace

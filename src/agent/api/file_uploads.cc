@@ -8,7 +8,6 @@
 #include "agent/api/files.h"
 #include "agent/api/preconditions.h"
 #include "agent/member/local_files.h"
-#include "agent/text.h"
 #include "runtime/transfer/upload.h"
 
 namespace hearsay::agent {
@@ -78,10 +77,10 @@ class Uploads {
   void check(const UploadPlan& plan, const AnyReply& reply, std::function<void()> then) {
     if (files_.engine() == nullptr) return reply.fail(files_.why_not());
     with_file_view(cluster_, [this, plan, reply, then = std::move(then)](const services::files::View& view) {
-      auto fault = transfer::fault_of_put(view, plan.name, plan.mode, plan.where);
-      if (!fault && !plan.is_signed && files_.needs_signature(key_of_file(plan.name)))
-        fault = lacks_signature(plan.name);
-      if (fault) return reply.fail(*fault);
+      auto error = transfer::validate_put(view, plan.name, plan.mode, plan.where);
+      if (!error && !plan.is_signed && files_.needs_signature(key_of_file(plan.name)))
+        error = lacks_signature(plan.name);
+      if (error) return reply.fail(*error);
       if (announcer_.writer().check(key_of_file(plan.name), plan.conditions.only_if, reply)) then();
     });
   }
@@ -118,8 +117,8 @@ class Uploads {
   // Callers that were killed must not keep others out.
   void drop_an_idle_one() {
     const auto latest = std::chrono::steady_clock::now() + kUploadIdleMax - kUploadIdleMin;
-    const auto resting = std::ranges::find_if(running_, [&](const auto& one) {
-      return one.second.upload != nullptr && one.second.idle.expiry() < latest;
+    const auto resting = std::ranges::find_if(running_, [&](const auto& upload) {
+      return upload.second.upload != nullptr && upload.second.idle.expiry() < latest;
     });
     if (resting != running_.end()) drop(std::string(resting->first));
   }

@@ -8,7 +8,7 @@
 #include "agent/api/kv_views.h"
 #include "agent/api/views.h"
 #include "agent/member/local_files.h"
-#include "agent/text.h"
+#include "api/text.h"
 #include "runtime/transfer/upload.h"
 #include "runtime/transfer/waiting.h"
 #include "services/files/kept.h"
@@ -29,8 +29,8 @@ api::FileStatus file_status_view(const FileStatus& status, const KvVersion& vers
                       status.others,
                       status.failed,
                       status.line()};
-  for (const FileStatus::Lacking& one : status.lacking)
-    out.lacking.push_back({one.member, one.percent, one.trouble});
+  for (const FileStatus::Lacking& lacking : status.lacking)
+    out.lacking.push_back({lacking.member, lacking.percent, lacking.trouble});
   return out;
 }
 
@@ -63,10 +63,10 @@ class FileRoutes {
       for (const auto& file : view.files) {
         if (!file.name.starts_with(prefix)) continue;
         const FileStatus status = *status_of(view, file.name, progress);
-        api::FileInfo one = file_view(as_here(status.file), file.version);
-        one.held = status.held;
-        one.members = status.members;
-        all.push_back(std::move(one));
+        api::FileInfo info = file_view(as_here(status.file), file.version);
+        info.held = status.held;
+        info.members = status.members;
+        all.push_back(std::move(info));
       }
       reply.send({std::move(all)});
     });
@@ -85,7 +85,7 @@ class FileRoutes {
 
   void status(const api::FileName& request, const ReplyWith<api::FileStatus>& reply) {
     const std::string& name = request.name;
-    if (const auto fault = fault_of_file_name(name)) return reply.fail(*fault);
+    if (const auto error = fault_of_file_name(name)) return reply.fail(*error);
     with_file_status(cluster_, files_, name, [this, reply](Result<FileStatus> status, const KvVersion& version) {
       if (!status) return reply.fail(status.error());
       status->file = as_here(status->file);
@@ -106,20 +106,20 @@ class FileRoutes {
   }
 
   void history(const api::FileName& request, const ReplyWith<api::FileHistory>& reply) {
-    if (const auto fault = fault_of_file_name(request.name)) return reply.fail(*fault);
+    if (const auto error = fault_of_file_name(request.name)) return reply.fail(*error);
     with_file_view(cluster_, [this, name = request.name, reply](const services::files::View& view) {
       const auto versions = services::files::history_of(reader_of(cluster_), view, name, own());
       if (!versions) return reply.fail(versions.error());
       std::vector<api::FileInfo> all;
       const auto announced = services::files::read_versions(reader_of(cluster_), name);  // in the same order
-      for (const FileVersion& one : *versions)
-        all.emplace_back(file_view(as_here(one.file), announced.at(all.size()).version)).held = one.held;
+      for (const FileVersion& version : *versions)
+        all.emplace_back(file_view(as_here(version.file), announced.at(all.size()).version)).held = version.held;
       reply.send({std::move(all)});
     });
   }
 
   void roll_back(const api::FileRollback& request, const ReplyWith<api::FileStored>& reply) {
-    if (const auto fault = fault_of_file_name(request.name)) return reply.fail(*fault);
+    if (const auto error = fault_of_file_name(request.name)) return reply.fail(*error);
     const auto conditions = read_file_conditions(request.only_if, std::chrono::milliseconds(request.ttl_ms),
                                                  read_wait(request.waiting), request.signed_);
     if (!conditions) return reply.fail(conditions.error());
@@ -127,8 +127,8 @@ class FileRoutes {
       const std::string name = request.name, key = key_of_file(name);
       auto record = rollback_target(reader_of(cluster_), view, name, own(), request.to);
       if (!record) return reply.fail(record.error());
-      if (const auto fault = transfer::fault_of_put(view, name, record->mode, record->where))
-        return reply.fail(*fault);
+      if (const auto error = transfer::validate_put(view, name, record->mode, record->where))
+        return reply.fail(*error);
       if (request.signed_) return reply.send({.key = key, .value = encode(*record)});
       if (files_.needs_signature(key)) return reply.fail(lacks_signature(name));
       const FileInfo file = as_here(info_of({name, *record, {}}, own(), view.self().member.tags));
@@ -153,7 +153,7 @@ class FileRoutes {
       for (const auto& file : present) add_names(services::files::read_versions(read, file.name));
     }
     if (need.other_names.empty()) add_names(services::files::read_kept(read));
-    const bool is_here = std::ranges::any_of(own(), [&](const auto& one) { return one.first.id == hash; });
+    const bool is_here = std::ranges::any_of(own(), [&](const auto& held) { return held.first.id == hash; });
     return {is_here || !need.other_names.empty() ? need : need_for_some(Mode::read, Resource::file)};
   }
 
@@ -164,8 +164,9 @@ class FileRoutes {
     const auto hash = services::files::hash_of_hex(request.id);
     if (!hash) return reply.reject("the file ID is not valid", "take the id from /v1/files");
     const auto all = own();
-    const auto found = std::ranges::find_if(
-        all, [&](const auto& one) { return one.first.id == *hash && one.second.state == FileInfo::State::held; });
+    const auto found = std::ranges::find_if(all, [&](const auto& held) {
+      return held.first.id == *hash && held.second.state == FileInfo::State::held;
+    });
     if (found == all.end()) {
       return reply.fail(
           {Errc::not_found, "this agent does not have these contents", "they are still coming, or were replaced"});
@@ -200,7 +201,7 @@ api::FileInfo file_view(const FileInfo& file, const KvVersion& version) {
           .id = file.id,
           .origin = file.origin,
           .where = file.where,
-          .put_at = time_text(version.written()),
+          .put_at = api::time_text(version.written()),
           .state = name_of(file.state),
           .bytes_here = file.bytes_here,
           .bytes_sent = file.bytes_sent,

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "agent/api/tag_pattern.h"
-#include "agent/text.h"
 #include "base/listed.h"
 #include "base/pattern.h"
+#include "base/words.h"
 
 namespace hearsay::agent {
 namespace {
@@ -30,7 +30,7 @@ std::string nobody_has_tag(std::span<const Member> members, std::string_view key
     for (const auto& [name, value] : member.tags) keys.insert(name);
   }
   const std::string note = nobody + " has the tag \"" + std::string(key) + "\"";
-  const std::string_view near = closest(key, std::vector(keys.begin(), keys.end()));
+  const std::string_view near = base::closest(key, std::vector(keys.begin(), keys.end()));
   if (!near.empty()) return note + "; did you mean " + std::string(near) + "?";
   return keys.empty() ? note : note + "; there are: " + some_of(keys);
 }
@@ -67,7 +67,8 @@ std::optional<std::string> note_on_tag(std::span<const Member> members, std::str
 std::optional<std::string> note_on_query_tag(std::span<const Member> members, std::string_view key,
                                              std::string_view expression) {
   std::vector<Member> up(members.begin(), members.end());
-  std::erase_if(up, [](const Member& one) { return one.status == Status::left || one.status == Status::failed; });
+  std::erase_if(
+      up, [](const Member& member) { return member.status == Status::left || member.status == Status::failed; });
   DistinctTexts values = values_of_tag(up, key);
   const auto regular = base::Pattern::compile(expression);
   const auto pattern = TagPattern::read(expression);

@@ -7,7 +7,7 @@
 #include "agent/api/identity_warnings.h"
 #include "agent/api/views.h"
 #include "agent/api/waiting.h"
-#include "agent/text.h"
+#include "api/text.h"
 #include "base/base64.h"
 #include "base/listed.h"
 #include "hearsay/identity.h"
@@ -15,14 +15,15 @@
 namespace hearsay::agent {
 namespace {
 
-api::Identity identity_view(const Identity& one) {
-  return {one.name,    one.key,    one.role.name,  one.role.write, one.admitter,
-          one.revoked, one.issuer, one.invitation, one.is_retired, one.is_stolen};
+api::Identity identity_view(const Identity& identity) {
+  return {identity.name,    identity.key,    identity.role.name,  identity.role.write, identity.admitter,
+          identity.revoked, identity.issuer, identity.invitation, identity.is_retired, identity.is_stolen};
 }
 
-api::Invitation invitation_view(const Invitation& one) {
-  return {one.id,   one.name,  one.role.name, one.role.write, one.uses_left, time_text(one.expires),
-          one.text, one.issuer};
+api::Invitation invitation_view(const Invitation& invitation) {
+  return {invitation.id,         invitation.name,      invitation.role.name,
+          invitation.role.write, invitation.uses_left, api::time_text(invitation.expires),
+          invitation.text,       invitation.issuer};
 }
 
 // A signature that is not base64 is refused like any other wrong one. Release 0.4 accepted one without an owner,
@@ -128,9 +129,9 @@ class IdentityRoutes {
   bool find_role(const std::string& name, MemberRole& role, const AnyReply& reply) const {
     const auto found = std::ranges::find(config_.roles, name, &Role::name);
     if (found != config_.roles.end()) role = {name, scope_texts(found->write)};
-    std::erase_if(role.write, [](const std::string& one) { return !is_member_permission(one); });
+    std::erase_if(role.write, [](const std::string& permission) { return !is_member_permission(permission); });
     if (role.name == name) return true;
-    auto names = list_view(config_.roles, [](const Role& one) { return one.name; });
+    auto names = list_view(config_.roles, [](const Role& configured) { return configured.name; });
     names.insert(names.begin(), role.name);
     reply.fail({Errc::not_found, "this agent has no role " + in_quotes(name) + "; it has " + base::listed(names),
                 "add an [[access_role]] to its configuration, and run `hearsay reload`"});

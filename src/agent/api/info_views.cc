@@ -9,7 +9,6 @@
 
 #include "agent/api/cause.h"
 #include "agent/api/views.h"
-#include "agent/text.h"
 #include "api/json.h"
 
 namespace hearsay::agent {

@@ -6,7 +6,7 @@
 #include "agent/api/services.h"
 #include "agent/api/views.h"
 #include "agent/api/waiting.h"
-#include "agent/text.h"
+#include "api/text.h"
 #include "base/ascii.h"
 #include "hearsay/queries.h"
 #include "http/json.h"
@@ -22,7 +22,7 @@ api::LocalCheck check_view(const CheckStatus& check, std::size_t output_max) {
   api::LocalCheck out{check.definition.id, check.definition.name, check.kind, name_of(check.health)};
   out.output = check.output.substr(0, output_max);
   out.flaps = check.flaps;
-  if (check.checked) out.checked = time_text(*check.checked);
+  if (check.checked) out.checked = api::time_text(*check.checked);
   out.counts = check.counts;
   if (check.observed_at)
     out.age_ms = (net::SystemClock().now().steady - *check.observed_at) / std::chrono::milliseconds(1);
@@ -119,8 +119,8 @@ class InstanceWriter {
     const auto found = local_.instance(id);
     if (!found) return reply.fail(no_local_instance(id));
     api::LocalInstance view = local_view(*found, SIZE_MAX);
-    if (const std::string fault = local_.saving_fault(); !fault.empty())
-      view.warning = "changes are lost when the agent exits, because they are not saved: " + fault;
+    if (const std::string error = local_.saving_error(); !error.empty())
+      view.warning = "changes are lost when the agent exits, because they are not saved: " + error;
     send_after(wait, view, reply);
   }
 

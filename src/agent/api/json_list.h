@@ -52,7 +52,8 @@ inline http::BodyWriter json_list(NextItem items, std::string before = "", std::
 // Writes a struct, with the items in place of its empty member `list`.
 inline http::BodyWriter json_with_list(const api::Shape& shape, const void* answer, const void* list,
                                        NextItem items) {
-  const auto field = std::ranges::find(shape.fields, list, [&](const api::Field& one) { return one.in(answer); });
+  const auto field =
+      std::ranges::find(shape.fields, list, [&](const api::Field& candidate) { return candidate.in(answer); });
   const std::string text = api::write_text(shape, answer);
   const std::size_t end = text.find("\"" + std::string(field->name) + "\":[]") + field->name.size() + 3;
   return json_list(std::move(items), text.substr(0, end), text.substr(end + 2));

@@ -24,7 +24,8 @@ Result<KeyChange> read_change(const api::KeyChange& request) {
     return fail(Errc::invalid_argument, "the body is not one change of a key",
                 R"(send {"rotate":"KEY"}, {"install":"KEY"}, {"use":"KEY"} or {"remove":"KEY"})");
   }
-  const std::string& text = **std::ranges::find_if(given, [](const auto& one) { return one.has_value(); });
+  const std::string& text =
+      **std::ranges::find_if(given, [](const auto& argument) { return argument.has_value(); });
   const KeyAction action = request.use ? KeyAction::use : request.remove ? KeyAction::remove : KeyAction::install;
   if (is_key_fingerprint(text)) return KeyChange{action, {}, text, request.force, request.rotate.has_value()};
   const auto key = base::from_base64(text);
@@ -52,8 +53,8 @@ std::vector<api::ClusterKey> keys_view(const std::vector<KeyAnswer>& answers) {
     if (!answer.keys.empty()) ++keys[answer.keys.front()].encrypts_for;
   }
   std::vector<api::ClusterKey> out;
-  for (const auto& [key, one] : keys) {
-    out.push_back({key, fingerprint_of(key), one.holders.size(), one.encrypts_for, one.holders});
+  for (const auto& [key, usage] : keys) {
+    out.push_back({key, fingerprint_of(key), usage.holders.size(), usage.encrypts_for, usage.holders});
     for (const KeyAnswer& answer : answers) {
       if (answer.result == KeyAnswer::Result::done && std::ranges::find(answer.keys, key) == answer.keys.end())
         out.back().lacking.push_back(answer.member);

@@ -77,17 +77,18 @@ void delete_kv(const KvWriter& writer, const api::KvTarget& request, const Reply
 
 void write_kv(const KvWriter& writer, const api::KvWrite& request, const ReplyWith<api::KvWritten>& reply) {
   std::vector<KvChange> changes;
-  for (const api::KvChange& one : request.changes) {
-    if (one.delete_ == (one.content.value || one.content.base64)) {
-      return reply.reject("the change of " + in_quotes(one.key) + R"( has neither "value" nor "delete", or both)",
-                          "give it one of them");
+  for (const api::KvChange& change : request.changes) {
+    if (change.delete_ == (change.content.value || change.content.base64)) {
+      return reply.reject(
+          "the change of " + in_quotes(change.key) + R"( has neither "value" nor "delete", or both)",
+          "give it one of them");
     }
-    auto value = api::bytes_of(one.content);
+    auto value = api::bytes_of(change.content);
     if (!value) return reply.fail(value.error());
-    const std::chrono::milliseconds ttl(one.ttl_ms.value_or(one.delete_ ? 0 : request.ttl_ms));
-    changes.push_back({one.key, std::nullopt, ttl, one.if_version, one.replaces});
-    if (one.if_version && one.if_version->size() > 2) changes.back().if_version = tag_of(*one.if_version);
-    if (!one.delete_) changes.back().value = *std::move(value);
+    const std::chrono::milliseconds ttl(change.ttl_ms.value_or(change.delete_ ? 0 : request.ttl_ms));
+    changes.push_back({change.key, std::nullopt, ttl, change.if_version, change.replaces});
+    if (change.if_version && change.if_version->size() > 2) changes.back().if_version = tag_of(*change.if_version);
+    if (!change.delete_) changes.back().value = *std::move(value);
   }
   apply_kv_changes(writer, std::move(changes), request, reply);
 }

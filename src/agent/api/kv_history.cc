@@ -3,17 +3,17 @@
 #include "agent/api/json_list.h"
 #include "agent/api/kv_views.h"
 #include "agent/api/views.h"
-#include "agent/text.h"
 #include "api/bytes.h"
+#include "api/text.h"
 
 namespace hearsay::agent {
 namespace {
 
-api::KvPastValue past_value_view(const KvUpdate& one) {
-  api::KvPastValue out{.deleted = !one.value && !one.ended, .stamp = stamp_view(one.version)};
-  out.proven = one.is_proven;
-  if (one.value) out.content = api::kv_value_of(*one.value);
-  if (!one.value && one.ended) out.ended = time_text(*one.ended);
+api::KvPastValue past_value_view(const KvUpdate& update) {
+  api::KvPastValue out{.deleted = !update.value && !update.ended, .stamp = stamp_view(update.version)};
+  out.proven = update.is_proven;
+  if (update.value) out.content = api::kv_value_of(*update.value);
+  if (!update.value && update.ended) out.ended = api::time_text(*update.ended);
   return out;
 }
 
@@ -24,10 +24,10 @@ void list_kv_history(Cluster& cluster, const api::KvHistoryQuery& request,
   ListKvHistory list;
   list.prefix = request.prefix;
   list.after = request.after;
-  if (request.since) list.since = wall_now() - *request.since;
+  if (request.since) list.since = api::wall_now() - *request.since;
   reply.send_slices([&cluster, list] {
     KvPasts found = cluster.read(list);
-    return sliced({time_text(list.since), {}, found.after}, &api::KvHistories::keys, std::move(found.keys),
+    return sliced({api::time_text(list.since), {}, found.after}, &api::KvHistories::keys, std::move(found.keys),
                   &past_view);
   });
 }

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "agent/api/kv_views.h"
-#include "agent/text.h"
+#include "api/text.h"
 
 namespace hearsay::agent {
 
@@ -15,8 +15,8 @@ http::Response key_response(const Cluster& cluster, const std::string& key) {
   response.parts = {std::make_shared<const std::string>(std::move(entry->value))};
   response.fields = {{"ETag", "\"" + version_text(entry->version) + "\""},
                      {"Hearsay-Writer", http::percent_encode(entry->version.writer)},
-                     {"Hearsay-Written", time_text(entry->version.written())}};
-  if (entry->ends) response.fields.emplace_back("Hearsay-Ends", time_text(*entry->ends));
+                     {"Hearsay-Written", api::time_text(entry->version.written())}};
+  if (entry->ends) response.fields.emplace_back("Hearsay-Ends", api::time_text(*entry->ends));
   if (entry->siblings > 0) response.fields.emplace_back("Hearsay-Siblings", std::to_string(entry->siblings));
   return response;
 }

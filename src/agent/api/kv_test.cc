@@ -52,8 +52,8 @@ class KvApiTest : public ApiTest {
   }
 
   std::any on_question(const std::any& question) {
-    if (const auto* one = std::any_cast<ReadKv>(&question)) {
-      const auto found = store_.find(one->key);
+    if (const auto* read = std::any_cast<ReadKv>(&question)) {
+      const auto found = store_.find(read->key);
       return found == store_.end() ? std::optional<KvEntry>() : std::optional(found->second);
     }
     std::vector<KvEntry> out;

@@ -1,8 +1,8 @@
 #include "agent/api/kv_views.h"
 
 #include "agent/api/views.h"
-#include "agent/text.h"
 #include "api/bytes.h"
+#include "api/text.h"
 #include "base/utf8.h"
 #include "http/json.h"
 #include "http/message.h"
@@ -16,7 +16,7 @@ std::string version_text(const KvVersion& version) {
 bool is_text(std::string_view value) { return http::clean_text(value) == value; }
 
 api::KvStamp stamp_view(const KvVersion& version) {
-  return {version_text(version), time_text(version.written()), version.writer};
+  return {version_text(version), api::time_text(version.written()), version.writer};
 }
 
 api::KvEntry entry_view(const KvEntry& entry, bool with_value) {

@@ -19,8 +19,8 @@ void KvWriter::decode_versions(KvChange& change) const {
   const auto entry = change.if_version ? cluster_.read(ReadKv{change.key}) : std::nullopt;
   if (entry && *change.if_version == version_text(entry->version)) change.if_version = to_string(entry->version);
   if (!change.replaces) return;
-  for (const KvEntry& one : cluster_.read(ReadKvSiblings{change.key}))
-    std::ranges::replace(*change.replaces, version_text(one.version), to_string(one.version));
+  for (const KvEntry& sibling : cluster_.read(ReadKvSiblings{change.key}))
+    std::ranges::replace(*change.replaces, version_text(sibling.version), to_string(sibling.version));
 }
 
 void KvWriter::write(std::vector<KvChange> changes, const api::Preconditions& only_if, const AnyReply& reply,
@@ -35,8 +35,9 @@ void KvWriter::write(std::vector<KvChange> changes, const api::Preconditions& on
   }
 
   // "Only if it does not exist" needs all of the cluster's keys.
-  const auto absent = std::ranges::find_if(
-      changes, [&](const KvChange& one) { return one.if_version == "" && !cluster_.read(ReadKv{one.key}); });
+  const auto absent = std::ranges::find_if(changes, [&](const KvChange& change) {
+    return change.if_version == "" && !cluster_.read(ReadKv{change.key});
+  });
   const Completeness copy = router_.completeness(SharedData::keys);
   if (absent != changes.end() && copy.blocks_writes()) {
     if (copy.level == Completeness::Level::awaited)

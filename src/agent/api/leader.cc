@@ -12,9 +12,10 @@ api::Leader leader_view(const Leader& leader) {
           leader.leads()};
 }
 
-api::Election election_view(const ElectionStatus& one) {
-  return {one.name,  one.voters.names, one.voters.number, whole_ms(one.lease), one.stands,
-          one.leads, one.epoch,        one.voted_for,     one.support,         one.troubles};
+api::Election election_view(const ElectionStatus& election) {
+  return {election.name,    election.voters.names, election.voters.number, whole_ms(election.lease),
+          election.stands,  election.leads,        election.epoch,         election.voted_for,
+          election.support, election.troubles};
 }
 
 Error nobody(const std::string& name) {

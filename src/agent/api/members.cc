@@ -6,7 +6,6 @@
 #include "agent/api/json_list.h"
 #include "agent/api/tag_pattern.h"
 #include "agent/api/views.h"
-#include "agent/text.h"
 #include "base/glob.h"
 #include "base/listed.h"
 #include "base/words.h"
@@ -84,12 +83,12 @@ Result<Filter> read_filter(const api::MemberFilter& request) {
   for (std::string_view rest : request.status) {
     while (!rest.empty()) {
       const std::size_t comma = std::min(rest.find(','), rest.size());
-      const std::string_view one = rest.substr(0, comma);
+      const std::string_view item = rest.substr(0, comma);
       rest.remove_prefix(std::min(comma + 1, rest.size()));
-      const std::string_view status = base::find_word(one, kStatusWords);
+      const std::string_view status = base::find_word(item, kStatusWords);
       if (status.empty()) {
-        const auto near = closest(one, kStatusWords);
-        return fail(Errc::invalid_argument, in_quotes(one) + " is not a status",
+        const auto near = base::closest(item, kStatusWords);
+        return fail(Errc::invalid_argument, in_quotes(item) + " is not a status",
                     near.empty() ? "use alive, suspect, leaving, left, failed or unreachable"
                                  : "did you mean " + std::string(near) + "?");
       }
@@ -137,7 +136,8 @@ void add_cause_from_identities(const Identities& identities, const std::vector<M
   // Of one name, valid identities come first.
   const auto identity = std::ranges::find(identities.members, told.member, &Identity::name);
   if (identity != identities.members.end() && identity->revoked) {
-    cause = told.member + " is revoked; only a new invitation brings it back";
+    cause = told.member +
+            " is revoked; only an invitation brings it back: a new one, or a reusable one that is still open";
     return;
   }
   const auto member = std::ranges::find(members, told.member, &Member::name);

@@ -47,10 +47,12 @@ api::PrometheusTarget instance_target(const FoundInstance& instance) {
 NextItem instance_targets(const Cluster& cluster, std::vector<std::string> services,
                           std::vector<std::string> tags) {
   if (services.empty()) {
-    for (const ServiceSummary& one : cluster.read(ListServices{}).services) services.push_back(one.service);
+    for (const ServiceSummary& service : cluster.read(ListServices{}).services) services.push_back(service.service);
   }
-  const auto view = [find = FindInstances{{}, Health::critical, std::move(tags), {}}](const FoundInstance& one) {
-    return one.port != 0 && is_wanted(find, one) ? std::optional(instance_target(one)) : std::nullopt;
+  const auto view = [find =
+                         FindInstances{{}, Health::critical, std::move(tags), {}}](const FoundInstance& instance) {
+    return instance.port != 0 && is_wanted(find, instance) ? std::optional(instance_target(instance))
+                                                           : std::nullopt;
   };
   return [&cluster, view, names = std::move(services), at = std::size_t{0},
           of_service = NextItem()]() mutable -> std::optional<json::value> {

@@ -23,7 +23,7 @@ Result<RingOptions> ring_options(const api::RingQuery& request) {
       return fail(Errc::invalid_argument, "a tag is not of the form key=value", "write for example tag=role=cache");
     options.tags[value.substr(0, equals)] = value.substr(equals + 1);
   }
-  if (const auto fault = fault_of(options)) return Failure(*fault);
+  if (const auto error = fault_of(options)) return Failure(*error);
   return options;
 }
 
@@ -42,7 +42,8 @@ class RingRoutes {
                            "`hearsay ring status` lists the members and their weights"});
       }
       const auto is_among = [](const auto& members, const auto& member) {
-        return std::ranges::find(members, member->name, [](const auto& one) { return one->name; }) != members.end();
+        return std::ranges::find(members, member->name, [](const auto& listed) { return listed->name; }) !=
+               members.end();
       };
       // Each owner that is not a home owner replaces a home owner that has failed.
       auto absent = home.begin();
@@ -50,7 +51,8 @@ class RingRoutes {
       for (const auto& owner : now) {
         out.owners.push_back({owner->name, to_string(owner->address), name_of(owner->status)});
         if (is_among(home, owner)) continue;
-        absent = std::find_if(absent, home.end(), [&](const auto& one) { return !is_among(now, one); });
+        absent =
+            std::find_if(absent, home.end(), [&](const auto& home_member) { return !is_among(now, home_member); });
         if (absent != home.end()) out.owners.back().in_place_of = (*absent++)->name;
       }
       for (const auto& owner : home) out.home.push_back(owner->name);

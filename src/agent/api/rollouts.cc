@@ -3,30 +3,45 @@
 
 #include "agent/api/all.h"
 #include "agent/api/views.h"
-#include "agent/text.h"
 #include "api/bytes.h"
+#include "api/text.h"
 #include "hearsay/rollouts.h"
 
 namespace hearsay::agent {
 namespace {
 
-api::Rollout rollout_view(const Rollout& one) {
+api::Rollout rollout_view(const Rollout& rollout) {
   const auto member = [](const Rollout::Member& row) {
-    return api::RolloutMember{row.name, row.stage,     row.state,       row.version,
-                              row.note, row.has_tried, row.is_on_trial, row.is_excluded};
+    return api::RolloutMember{.name = row.name,
+                              .stage = row.stage,
+                              .state = row.state,
+                              .version = row.version,
+                              .note = row.note,
+                              .tried = row.has_tried,
+                              .on_trial = row.is_on_trial,
+                              .excluded = row.is_excluded};
   };
   const auto past = [](const Rollout::Past& row) {
-    return api::PastRollout{row.version, time_text(row.began), name_of(row.state), row.reason};
+    return api::PastRollout{.version = row.version,
+                            .began = api::time_text(row.began),
+                            .state = name_of(row.state),
+                            .reason = row.reason};
   };
-  return {{one.prefix, one.version, name_of(one.state), one.stage, one.stages, one.reason},
-          one.line(),
-          one.good,
-          list_view(one.members, member),
-          one.other_stages,
-          one.not_taking_part,
-          list_view(one.history, past),
-          name_of(one.cause),
-          one.needed};
+  return {.now = {.prefix = rollout.prefix,
+                  .version = rollout.version,
+                  .state = name_of(rollout.state),
+                  .stage = rollout.stage,
+                  .stages = rollout.stages,
+                  .reason = rollout.reason},
+          .line = rollout.line(),
+          .good = rollout.good,
+          .members = list_view(rollout.members, member),
+          .other_stages = rollout.other_stages,
+          .not_taking_part = rollout.not_taking_part,
+          .history = list_view(rollout.history, past),
+          .cause = name_of(rollout.cause),
+          .needed = rollout.needed,
+          .restored_in_part = rollout.is_restored_in_part};
 }
 
 void list_rollouts(Cluster& cluster, const api::RolloutQuery& query, const ReplyWith<api::RolloutList>& reply) {
@@ -44,7 +59,7 @@ void control_rollout(Cluster& cluster, const api::RolloutOrder& order, const Rep
   cluster.ask(
       ControlRollout{order.prefix, static_cast<ControlRollout::Action>(action - kActions.begin()), order.member},
       reply.with([](const KvVersion& version) {
-        return api::KvStamp{to_string(version), time_text(version.written()), version.writer};
+        return api::KvStamp{to_string(version), api::time_text(version.written()), version.writer};
       }));
 }
 

@@ -4,7 +4,7 @@
 
 #include "agent/api/web_page.h"
 #include "agent/member/open_reads.h"
-#include "agent/text.h"
+#include "base/words.h"
 
 namespace hearsay::agent {
 namespace {
@@ -62,9 +62,9 @@ void Router::serve_unread(const api::AnyRoute& route, Run run, bool (*takes)(con
 }
 
 const Router::Served* Router::find(const http::Request& request, std::string_view path) const {
-  const auto found = std::ranges::find_if(served_, [&](const Served& one) {
-    return one.route->matches(path) &&
-           (one.takes != nullptr ? one.takes(request.target) : one.route->method == request.method);
+  const auto found = std::ranges::find_if(served_, [&](const Served& served) {
+    return served.route->matches(path) &&
+           (served.takes != nullptr ? served.takes(request.target) : served.route->method == request.method);
   });
   return found == served_.end() ? nullptr : &*found;
 }
@@ -159,10 +159,10 @@ void Router::wait_for_copy(const Reply& reply, std::function<void()> again) cons
 http::Response Router::no_route(const http::Request& request) const {
   std::string allowed;
   std::vector<std::string_view> paths;
-  for (const Served& one : served_) {
-    paths.push_back(one.route->prefix());
-    if (one.takes == nullptr && one.route->matches(request.path))
-      allowed += (allowed.empty() ? "" : ", ") + std::string(one.route->method);
+  for (const Served& served : served_) {
+    paths.push_back(served.route->prefix());
+    if (served.takes == nullptr && served.route->matches(request.path))
+      allowed += (allowed.empty() ? "" : ", ") + std::string(served.route->method);
   }
   if (!allowed.empty()) {
     auto response = http::error_response(405, "method_not_allowed", request.path + " does not take this method",
@@ -170,7 +170,7 @@ http::Response Router::no_route(const http::Request& request) const {
     response.fields.emplace_back("Allow", allowed);
     return response;
   }
-  auto near = closest(request.path, paths);
+  auto near = base::closest(request.path, paths);
   if (near.ends_with('/') && std::ranges::count(paths, near.substr(0, near.size() - 1)) > 0) near.remove_suffix(1);
   return http::error_response(
       404, "not_found", "there is nothing at " + in_quotes(request.path),

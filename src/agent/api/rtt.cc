@@ -22,7 +22,9 @@ void get_round_trips(Cluster& cluster, const api::RoundTripQuery& request,
   }
   if (!to.empty())
     return reply.send({.rtt_us = whole_us(cluster.read(ReadRoundTrip{from, to}).value_or(Duration{}))});
-  const auto view = [](const Distance& one) { return api::Distance{one.member, whole_us(one.round_trip)}; };
+  const auto view = [](const Distance& distance) {
+    return api::Distance{distance.member, whole_us(distance.round_trip)};
+  };
   reply.send({.members = list_view(cluster.read(ReadNearest{from}), view)});
 }
 

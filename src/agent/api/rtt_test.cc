@@ -10,9 +10,9 @@ namespace {
 
 TEST_F(ApiTest, round_trips_are_told_between_two_and_to_all) {
   cluster_.reads = [](const std::any& question) -> std::any {
-    if (const auto* one = std::any_cast<ReadCoordinate>(&question))
-      return one->member == "n9" || one->member == "far" ? std::optional<Coordinate>()
-                                                         : std::optional(Coordinate{});
+    if (const auto* read = std::any_cast<ReadCoordinate>(&question))
+      return read->member == "n9" || read->member == "far" ? std::optional<Coordinate>()
+                                                           : std::optional(Coordinate{});
     if (const auto* two = std::any_cast<ReadRoundTrip>(&question))
       return two->to == "n9" ? std::nullopt
                              : std::optional<Duration>(std::chrono::microseconds(two->from == "n2" ? 1500 : 310));

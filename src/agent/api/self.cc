@@ -2,6 +2,7 @@
 
 #include <numeric>
 
+#include "agent/api/alone.h"
 #include "agent/api/cause.h"
 #include "agent/api/info_views.h"
 #include "agent/api/views.h"
@@ -45,8 +46,53 @@ void get_health(const AgentSelf& self, api::Nothing, const ReplyWith<api::AgentH
   });
 }
 
+constexpr std::string_view kLeftBefore =
+    "it left its cluster the last time and has no peers to join: `hearsay join HOST`";
+constexpr std::string_view kStillSeeking = "none of the peers to join has answered yet; its log says why";
+
+bool is_apart_since_leave(const AgentSelf& self, const NodeInfo& info) {
+  const bool knows_others = std::accumulate(std::begin(info.members), std::end(info.members), 0u) > 1;
+  return self.has_left_before && !knows_others && self.live.config().join.empty() && self.live.config().rejoin;
+}
+
+// A node with peers to join is ready when it has fetched the cluster's data from another member. The first node of
+// a cluster has no peers but itself, and is ready at once.
+std::string_view why_not_ready(const AgentSelf& self, const NodeInfo& info) {
+  if (info.defunct) return "it is defunct";
+  if (info.has_left) return "it has left";
+  if (info.of<IdentityFigures>().shut_out) {
+    const bool is_new = self.cluster.read(ReadIdentities{}).own_key.empty();
+    return is_new ? "its invitation is not accepted yet; its log says why" : "it is revoked";
+  }
+  if (info.is_seeking) return kStillSeeking;
+  if (is_apart_since_leave(self, info)) return kLeftBefore;
+  const bool is_awaited =
+      self.completeness && self.completeness(SharedData::neither).level == Completeness::Level::awaited;
+  if (is_awaited || self.cluster.read(ReadCopyState{}) == CopyState::running)
+    return "it is fetching the cluster's keys, services and leaders";
+  return info.of<KvFigures>().behind ? "its configuration is being compared with another member's" : "";
+}
+
+// Empty: it has met its cluster since it started, or is all of it.
+std::string_view why_alone(const AgentSelf& self, const NodeInfo& info) {
+  const auto count = [&info](Status status) { return info.members[static_cast<std::size_t>(status)]; };
+  if (count(Status::alive) + count(Status::suspect) > 1) return {};
+  if (is_apart_since_leave(self, info)) return kLeftBefore;
+  // Saved peers that stay silent are missed at first, and later listed as failed.
+  if (!info.missed.empty() ||
+      (count(Status::failed) > 0 && self.cluster.read(ReadCopyState{}) == CopyState::no_peer))
+    return "it has joined none of its saved peers since it started";
+  return info.is_seeking ? kStillSeeking : std::string_view();
+}
+
 void get_readiness(const AgentSelf& self, api::Nothing, const ReplyWith<api::Readiness>& reply) {
-  find_readiness(self, [&self, reply](std::string_view why_not) {
+  self.cluster.info([&self, reply](const NodeInfo& info, const SocketCounters&, Now) {
+    if (const std::string_view why = why_alone(self, info); !why.empty()) {
+      reply->add_field(std::string(kAloneField), std::string(why));
+    } else if (!info.missed.empty()) {
+      reply->add_field(std::string(kMissedField), std::to_string(info.missed.size()));
+    }
+    const std::string_view why_not = why_not_ready(self, info);
     api::Readiness answer{why_not.empty(), std::string(why_not)};
     if (answer.ready && self.completeness) answer.incomplete = self.completeness(SharedData::both).why;
     reply.send(answer, answer.ready ? 200 : 503);
@@ -54,7 +100,9 @@ void get_readiness(const AgentSelf& self, api::Nothing, const ReplyWith<api::Rea
 }
 
 void get_version(const AgentSelf&, api::Nothing, const ReplyWith<api::Version>& reply) {
-  const auto view = [](const Protocol& one) { return api::ProtocolVersions{one.min, one.max, one.spoken}; };
+  const auto view = [](const Protocol& protocol) {
+    return api::ProtocolVersions{protocol.min, protocol.max, protocol.spoken};
+  };
   reply.send({std::string(version()), view(kMemberlistProtocol), view(kSerfProtocol)});
 }
 
@@ -133,37 +181,20 @@ void reload_settings(const AgentSelf& self, api::Nothing, const ReplyWith<api::R
   reply->set_guard(nullptr);  // the caller gets the report, also if this reload replaces its token
   self.reload([reply](const Result<Reloaded>& reloaded) {
     if (!reloaded) return reply.fail(reloaded.error());
-    const std::size_t count = reloaded->faults.size();
+    const std::size_t count = reloaded->errors.size();
     if (count == 0) return reply.send({reloaded->changed, reloaded->needs_restart, reloaded->warnings});
     std::string cause = "the configuration has " + (count == 1 ? "an error" : std::to_string(count) + " errors") +
                         "; the old one stays in force";
-    for (const auto& fault : reloaded->faults) cause += "\n" + describe(fault);
+    for (const auto& error : reloaded->errors) cause += "\n" + describe(error);
     reply.fail({Errc::invalid_config, cause, "correct the file and reload again"});
   });
 }
 
 }  // namespace
 
-// A node with peers to join is ready when it has fetched the cluster's data from another member. The first node of
-// a cluster has no peers but itself, and is ready at once.
 void find_readiness(const AgentSelf& self, std::function<void(std::string_view why_not)> done) {
   self.cluster.info([&self, done = std::move(done)](const NodeInfo& info, const SocketCounters&, Now) {
-    const bool knows_others = std::accumulate(std::begin(info.members), std::end(info.members), 0u) > 1;
-    const bool apart =
-        self.has_left_before && !knows_others && self.live.config().join.empty() && self.live.config().rejoin;
-    if (info.defunct) return done("it is defunct");
-    if (info.has_left) return done("it has left");
-    if (info.of<IdentityFigures>().shut_out) {
-      const bool is_new = self.cluster.read(ReadIdentities{}).own_key.empty();
-      return done(is_new ? "its invitation is not accepted yet; its log says why" : "it is revoked");
-    }
-    if (info.is_seeking) return done("none of the peers to join has answered yet; its log says why");
-    if (apart) return done("it left its cluster the last time and has no peers to join: `hearsay join HOST`");
-    const bool is_awaited =
-        self.completeness && self.completeness(SharedData::neither).level == Completeness::Level::awaited;
-    if (is_awaited || self.cluster.read(ReadCopyState{}) == CopyState::running)
-      return done("it is fetching the cluster's keys, services and leaders");
-    done(info.of<KvFigures>().behind ? "its configuration is being compared with another member's" : "");
+    done(why_not_ready(self, info));
   });
 }
 

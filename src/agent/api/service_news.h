@@ -42,8 +42,8 @@ class ServiceNews {
       const auto end = watches_->upper_bound({watched, last_});
       for (auto at = watches_->lower_bound({watched, 0}); at != end; ++at) due.push_back(at->second);
     }
-    for (const auto& one : due) {
-      if (const auto changed = one.lock()) (*changed)(service, version);
+    for (const auto& callback : due) {
+      if (const auto changed = callback.lock()) (*changed)(service, version);
     }
   }
 

@@ -29,8 +29,8 @@ void ServiceStream::start(const Cluster& cluster, ServiceNews& news, FindInstanc
         });
       });
   if (self->wanted_.service.empty()) {
-    for (const ServiceSummary& one : cluster.read(ListServices{}).services)
-      self->changed_.insert(service_key(one.service));
+    for (const ServiceSummary& service : cluster.read(ListServices{}).services)
+      self->changed_.insert(service_key(service.service));
   } else {
     self->changed_.insert(service_key(self->wanted_.service));
   }
@@ -58,8 +58,8 @@ bool ServiceStream::send_changes(const std::string& service) {
   const auto view = cluster_.read(ReadService{service});
   std::set<std::pair<std::string_view, std::string_view>> present;
   if (view) {
-    for (const FoundInstance& one : view->instances) {
-      if (is_wanted(wanted_, one)) present.emplace(one.member, one.id);
+    for (const FoundInstance& instance : view->instances) {
+      if (is_wanted(wanted_, instance)) present.emplace(instance.member, instance.id);
     }
   }
   auto& sent = sent_[service];
@@ -76,13 +76,16 @@ bool ServiceStream::send_changes(const std::string& service) {
     sent_.erase(service);
     return true;
   }
-  for (const FoundInstance& one : view->instances) {
-    if (!present.contains({one.member, one.id})) continue;
-    const Sent now{one.changed, one.member_health, one.member_address};
-    const auto [before, is_new] = sent.try_emplace({one.member, one.id}, now);
+  for (const FoundInstance& instance : view->instances) {
+    if (!present.contains({instance.member, instance.id})) continue;
+    const Sent now{instance.changed, instance.member_health, instance.member_address};
+    const auto [before, is_new] = sent.try_emplace({instance.member, instance.id}, now);
     if (!is_new && before->second == now) continue;
     before->second = now;
-    send({.service = view->service, .member = one.member, .id = one.id, .details = details_view(one)});
+    send({.service = view->service,
+          .member = instance.member,
+          .id = instance.id,
+          .details = details_view(instance)});
     if (is_full()) return false;
   }
   return true;

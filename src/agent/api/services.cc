@@ -10,7 +10,6 @@
 #include "agent/api/service_news.h"
 #include "agent/api/service_stream.h"
 #include "agent/api/views.h"
-#include "agent/text.h"
 #include "hearsay/coordinates.h"
 
 namespace hearsay::agent {
@@ -24,8 +23,8 @@ FindInstances instances_wanted(const api::ServiceQuery& query) {
   return {query.name, query.filter.passing ? Health::passing : Health::critical, query.filter.tag, query.near};
 }
 
-api::Service service_view(const ServiceSummary& one) {
-  return {one.service, one.tags, one.passing, one.warning, one.critical, one.version};
+api::Service service_view(const ServiceSummary& service) {
+  return {service.service, service.tags, service.passing, service.warning, service.critical, service.version};
 }
 
 class CatalogueRoutes {
@@ -57,7 +56,7 @@ class CatalogueRoutes {
   }
 
  private:
-  // Refuses an order that nobody can find out. A member that was not measured yet is no fault: that takes only a
+  // Refuses an order that nobody can find out. A member that was not measured yet is no error: that takes only a
   // moment, and who asks for a service needs an answer now.
   void with_near(api::ServiceQuery query, const ReplyWith<api::InstanceList>& reply) {
     if (!cluster_.read(ReadCoordinate{})) {
@@ -93,9 +92,10 @@ class CatalogueRoutes {
                          json::string(find.near)};
     for (const std::string& tag : find.tags) question.emplace_back(tag);
     const auto write = [this, find] {
-      const auto view = [find](const FoundInstance& one) {
-        return is_wanted(find, one) ? std::optional(api::Instance{one.member, one.id, details_view(one)})
-                                    : std::nullopt;
+      const auto view = [find](const FoundInstance& instance) {
+        return is_wanted(find, instance)
+                   ? std::optional(api::Instance{instance.member, instance.id, details_view(instance)})
+                   : std::nullopt;
       };
       auto all = find.near.empty() ? instances_of(cluster_, find.service)
                                    : std::make_shared<const std::vector<FoundInstance>>(cluster_.read(find));
@@ -143,10 +143,11 @@ bool is_wanted(const FindInstances& find, const FoundInstance& instance) {
          });
 }
 
-api::InstanceDetails details_view(const FoundInstance& one) {
-  api::InstanceDetails out{one.host(), one.port, name_of(one.overall()), name_of(one.member_health),
-                           one.tags,   one.meta, one.weight_now()};
-  for (const CheckResult& check : one.checks)
+api::InstanceDetails details_view(const FoundInstance& instance) {
+  api::InstanceDetails out{
+      instance.host(), instance.port, name_of(instance.overall()), name_of(instance.member_health),
+      instance.tags,   instance.meta, instance.weight_now()};
+  for (const CheckResult& check : instance.checks)
     out.checks.push_back({check.id, check.name, check.kind, name_of(check.health)});
   return out;
 }

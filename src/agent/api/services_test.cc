@@ -41,17 +41,18 @@ class ServicesApiTest : public ApiTest {
   }
 
   std::any on_question(const std::any& question) const {
-    if (const auto* one = std::any_cast<ReadService>(&question)) {
-      return one->service == "web" ? std::make_shared<const ServiceView>(web_)
-                                   : std::shared_ptr<const ServiceView>();
+    if (const auto* read = std::any_cast<ReadService>(&question)) {
+      return read->service == "web" ? std::make_shared<const ServiceView>(web_)
+                                    : std::shared_ptr<const ServiceView>();
     }
     if (const auto* find = std::any_cast<FindInstances>(&question)) {
       std::vector<FoundInstance> out;
-      for (const FoundInstance& one : web_.instances) {
-        const bool tagged = find->tags.empty() || std::ranges::find(one.tags, find->tags[0]) != one.tags.end();
-        if (find->service == "web" && one.overall() <= find->worst && tagged) out.push_back(one);
+      for (const FoundInstance& instance : web_.instances) {
+        const bool tagged =
+            find->tags.empty() || std::ranges::find(instance.tags, find->tags[0]) != instance.tags.end();
+        if (find->service == "web" && instance.overall() <= find->worst && tagged) out.push_back(instance);
       }
-      std::ranges::stable_sort(out, {}, [&](const auto& one) { return one.member != find->near; });
+      std::ranges::stable_sort(out, {}, [&](const auto& instance) { return instance.member != find->near; });
       return out;
     }
     if (std::any_cast<ListServices>(&question) != nullptr)
@@ -72,8 +73,8 @@ class ServicesApiTest : public ApiTest {
   std::vector<std::string> members_at(const std::string& target) {
     std::vector<std::string> out;
     const auto answer = ask("GET", target);
-    for (const auto& one : answer.body.at("instances").as_array())
-      out.emplace_back(std::string_view(one.at("member").as_string()));
+    for (const auto& instance : answer.body.at("instances").as_array())
+      out.emplace_back(std::string_view(instance.at("member").as_string()));
     return out;
   }
 

@@ -84,12 +84,12 @@ class StateWriter {
     if (!has_any(request.only_if)) return take_turn(*writes, *wait, reply);
     cluster_.info([this, all = *writes, only_if = request.only_if, wait, reply](
                       const NodeInfo& now, const SocketCounters&, Now) mutable {
-      for (StateWrite& one : all) {
-        const auto own = cluster_.read(ReadState{now.self.name, {one.key}});
+      for (StateWrite& write : all) {
+        const auto own = cluster_.read(ReadState{now.self.name, {write.key}});
         const std::uint64_t version = own && !own->items.empty() ? own->items.front().version : 0;
         const auto tag = version == 0 ? std::nullopt : std::optional(std::to_string(version));
-        if (!check_preconditions(only_if, one.key, tag, reply)) return;
-        if (!one.if_version) one.if_version = version;  // another write may come first
+        if (!check_preconditions(only_if, write.key, tag, reply)) return;
+        if (!write.if_version) write.if_version = version;  // another write may come first
       }
       take_turn(all, *wait, reply);
     });

@@ -13,11 +13,11 @@ TEST_F(ApiTest, states_are_shown_and_written) {
   const auto all = ask("GET", "/v1/state?key=dc");
   EXPECT_EQ(all.body.at("states").as_array().size(), 1u);
   EXPECT_EQ(all.body.at("states").at(0).at("keys").as_object().size(), 1u);
-  const auto one = ask("GET", "/v1/state/n1").body;
-  EXPECT_EQ(one.at("generation").as_int64(), 2);
-  EXPECT_EQ(one.at("keys").at("dc").at("value").as_string(), "eu");
-  EXPECT_EQ(one.at("keys").at("load").at("base64").as_string(), "/w==");
-  EXPECT_EQ(one.at("keys").at("load").at("ttl_ms").as_int64(), 1500);
+  const auto single = ask("GET", "/v1/state/n1").body;
+  EXPECT_EQ(single.at("generation").as_int64(), 2);
+  EXPECT_EQ(single.at("keys").at("dc").at("value").as_string(), "eu");
+  EXPECT_EQ(single.at("keys").at("load").at("base64").as_string(), "/w==");
+  EXPECT_EQ(single.at("keys").at("load").at("ttl_ms").as_int64(), 1500);
   EXPECT_EQ(ask("GET", "/v1/state/n2").body.at("keys").as_object().size(), 0u);
   EXPECT_EQ(ask("GET", "/v1/state/n9").status, 404);
   cluster_.answer = 0u;

@@ -4,7 +4,7 @@
 
 #include "agent/access/token.h"
 #include "agent/api/views.h"
-#include "agent/text.h"
+#include "api/text.h"
 #include "base/listed.h"
 
 namespace hearsay::agent {
@@ -37,7 +37,8 @@ class TokenRoutes {
       return reply.reject("the description is longer than 200 bytes", "shorten it");
     const auto token = make_token();
     if (!token) return reply.fail(token.error());
-    api::TokenCreated out{*token, {id_of_token(*token), request.role, request.description, time_text(wall_now())}};
+    api::TokenCreated out{
+        *token, {id_of_token(*token), request.role, request.description, api::time_text(api::wall_now())}};
     if (config_.data_dir.empty())
       out.warnings.emplace_back("the token ends when the agent exits, because the agent has no data directory");
     if (config_.http_read_token_file.empty())
@@ -53,7 +54,7 @@ class TokenRoutes {
     reply->set_guard(nullptr);  // the caller gets the answer, also if it revokes its own token
     store_.revoke(request.id, [this, reply, request](const Result<void>& saved) {
       if (saved) log_.info("revoked the token " + request.id);
-      if (const auto fault = store_.fault()) log_.error(describe(*fault));
+      if (const auto error = store_.error()) log_.error(describe(*error));
       saved ? reply.send({true}) : reply.fail(saved.error());
     });
   }

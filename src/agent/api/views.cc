@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "agent/api/cause.h"
-#include "agent/text.h"
 #include "api/json.h"
+#include "api/text.h"
 #include "base/base64.h"
 #include "base/utf8.h"
 #include "http/json.h"
@@ -76,7 +76,7 @@ std::optional<std::int64_t> age_view(Time time, Now now) {
 
 std::optional<std::string> time_view(Time time, Now now) {
   if (time == Time{}) return std::nullopt;
-  return time_text(now.wall - (now.steady - time));
+  return api::time_text(now.wall - (now.steady - time));
 }
 
 api::Claims claims_view(const NameConflict& conflict) {
@@ -148,7 +148,8 @@ std::string_view kind_of(const Notice& notice) {
 }
 
 api::Notice notice_view(const Notice& notice) {
-  api::Notice out{.at = time_text(notice.at.wall), .kind = std::string(kind_of(notice)), .line = describe(notice)};
+  api::Notice out{
+      .at = api::time_text(notice.at.wall), .kind = std::string(kind_of(notice)), .line = describe(notice)};
   if (const auto* change = std::get_if<MemberChange>(&notice.body)) {
     out.member = change->member.name;
     out.addr = to_string(change->member.address);
@@ -190,11 +191,14 @@ api::Heartbeat heartbeat_view(const HeartbeatView& view) {
 
 api::Why why_view(const std::vector<Member>& members, const std::vector<Notice>& history, const Explanation& told,
                   const std::optional<CutOff>& cut_off, Now now) {
-  const auto is_down = [](const Member& one) { return one.status == Status::failed || one.status == Status::left; };
+  const auto is_down = [](const Member& member) {
+    return member.status == Status::failed || member.status == Status::left;
+  };
   const auto member = std::ranges::find(members, told.member, &Member::name);
   // The living member at the address of one that is down.
-  const auto successor = std::ranges::find_if(members, [&](const Member& one) {
-    return member != members.end() && is_down(*member) && !is_down(one) && one.address == member->address;
+  const auto successor = std::ranges::find_if(members, [&](const Member& candidate) {
+    return member != members.end() && is_down(*member) && !is_down(candidate) &&
+           candidate.address == member->address;
   });
   api::Why out{cause_of(member == members.end() ? nullptr : &*member, history, told, now)};
   if (cut_off) out.cut_off = cut_off_text(*cut_off, now);

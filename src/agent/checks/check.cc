@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "runtime/disk/json.h"
 
 namespace hearsay::agent {
@@ -96,7 +96,7 @@ bool RunningCheck::maybe_expire(Now now) {
   next_ = kNever;
   is_known_ = true;
   const std::string last = output_.empty() ? "" : "; the last one: " + output_;
-  output_ = clean_output("no report for " + duration_text(definition_.ttl) + last);
+  output_ = clean_output("no report for " + base::duration_text(definition_.ttl) + last);
   return change(Health::critical, now.steady);
 }
 

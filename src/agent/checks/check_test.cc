@@ -46,13 +46,13 @@ TEST(Check, results_in_a_row_make_a_change) {
       {3, 1, 3, "cpcp", "cccc"},  // a failure never makes it better
       {2, 0, 0, "cpwp", "ccwp"},  // warnings are successes
   };
-  for (const auto& one : cases) {
+  for (const auto& example : cases) {
     CheckDefinition check = check_of(CheckKind::http);
-    check.success_before_passing = one.success;
-    check.failures_before_warning = one.warning;
-    check.failures_before_critical = one.critical;
-    EXPECT_EQ(healths(check, one.results), one.expected)
-        << one.success << " " << one.warning << " " << one.critical;
+    check.success_before_passing = example.success;
+    check.failures_before_warning = example.warning;
+    check.failures_before_critical = example.critical;
+    EXPECT_EQ(healths(check, example.results), example.expected)
+        << example.success << " " << example.warning << " " << example.critical;
   }
 }
 

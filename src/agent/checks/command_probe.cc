@@ -6,7 +6,7 @@
 
 #include "agent/checks/probe_tools.h"
 #include "agent/handlers/program.h"
-#include "agent/text.h"
+#include "base/duration_text.h"
 
 namespace hearsay::agent {
 namespace {
@@ -22,7 +22,7 @@ std::vector<std::string> with_path(std::vector<std::string> run) {
 }
 
 Health health_of_exit(const Ended& ended) {
-  if (!ended.fault.empty() || ended.signal != 0 || ended.late || ended.status > 1) return Health::critical;
+  if (!ended.error.empty() || ended.signal != 0 || ended.late || ended.status > 1) return Health::critical;
   return ended.status == 1 ? Health::warning : Health::passing;
 }
 
@@ -43,11 +43,13 @@ class CommandAttempt final : public Attempt {
   Probed out_of_time() const override { return {Health::critical, too_slow()}; }
 
  private:
-  std::string too_slow() const { return "did not end within " + duration_text(timeout_) + ": " + run_.front(); }
+  std::string too_slow() const {
+    return "did not end within " + base::duration_text(timeout_) + ": " + run_.front();
+  }
 
   // What it wrote; before that, what went wrong.
   std::string describe_end(const Ended& ended) const {
-    if (!ended.fault.empty()) return ended.fault;
+    if (!ended.error.empty()) return ended.error;
     std::string text;
     if (ended.late) {
       text = too_slow();

@@ -21,16 +21,18 @@ inline constexpr std::size_t kAllChecksMax = 40'000;
 inline constexpr std::size_t kCheckIdBytesMax = 2 * kInstanceIdBytesMax;
 
 struct CheckDefinition {
-  enum class Kind : std::uint8_t { none, ttl, http, tcp, command, grpc, alias, h2ping };
+  enum class Kind : std::uint8_t { none, ttl, http, tcp, command, grpc, alias, h2ping, udp, member_alias };
   std::string id;    // empty: "service:ID", with several checks "service:ID:1", ...
   std::string name;  // for people
   std::string notes;
   Kind kind = Kind::none;
   std::string target;            // http: the URL; tcp, grpc: "HOST:PORT[/SERVICE]"; alias: the id of an instance
+  std::string member;            // member_alias: whose instance `target` is; without one, the member itself counts
   std::vector<std::string> run;  // command: the program and its arguments
   Duration interval = std::chrono::seconds(10);
   Duration timeout = std::chrono::seconds(10);
   Duration ttl{};
+  std::string original_id;  // if it was renamed, because another check has this id. `id` begins with it.
   // http
   std::string method = "GET";
   std::vector<std::pair<std::string, std::string>> header;
@@ -50,9 +52,12 @@ struct CheckDefinition {
   Duration deregister_after{};
   // Whether it has an interval and a timeout.
   bool runs() const { return kind != Kind::none && kind != Kind::ttl && kind != Kind::alias; }
+  bool is_alias() const { return kind == Kind::alias || kind == Kind::member_alias; }
   bool operator==(const CheckDefinition&) const = default;
 };
 const char* name_of(CheckDefinition::Kind kind);
+// Checks that are defined outside a service, each after the id of its instance. Empty: the whole member.
+using SeparateChecks = std::vector<std::pair<std::string, CheckDefinition>>;
 
 struct ServiceDefinition {
   ServiceInstance instance;  // without health and checks
@@ -62,13 +67,22 @@ struct ServiceDefinition {
   bool operator==(const ServiceDefinition&) const = default;
 };
 
+// Whether it is like the ids of the agent's own checks. Such a check gets this prefix, and is still found without
+// it.
+bool is_reserved_check_id(std::string_view id);
+inline constexpr std::string_view kRenamedCheckId = "check:";
+
+// Gives each check without an id its default one, which depends on the number and order of the checks.
+void fill_check_ids(ServiceDefinition& service);
+
 // Who describes it decides what is allowed.
 enum class Source : std::uint8_t {
-  file,         // commands are allowed, unknown keys are faults
-  api,          // no commands, unknown keys are faults
+  file,         // commands are allowed, unknown keys are errors
+  api,          // no commands, unknown keys are errors
   consul,       // no commands; unknown keys, and those that have no effect, are skipped
-  consul_file,  // commands are allowed; keys that only Consul needs are skipped, unknown ones are faults
+  consul_file,  // commands are allowed; keys that only Consul needs are skipped, unknown ones are errors
 };
+inline bool is_for_consul(Source source) { return source == Source::consul || source == Source::consul_file; }
 
 // A key that was accepted, although its value is not used as it was given.
 struct SkippedKey {
@@ -78,7 +92,8 @@ struct SkippedKey {
 using SkippedKeys = std::vector<SkippedKey>;
 
 // Errors: invalid_argument, with cause and cure. In a file, an address such as 10.0.0.256 is no error, so that it
-// does not keep the agent from starting: see fault_of(ServiceInstance).
+// does not keep the agent from starting: see fault_of(ServiceInstance). In Consul's files, an unusable value with
+// which Consul starts yields a placeholder: a check of the kind `none`, with the reason in its notes.
 Result<ServiceDefinition> read_service(const boost::json::object& from, Source source,
                                        SkippedKeys* skipped = nullptr);
 // What read_service accepts, although something else was probably meant.

@@ -7,9 +7,9 @@
 
 namespace hearsay::agent {
 
-inline constexpr std::size_t kChecksMax = 32;
-inline constexpr std::size_t kCheckTextBytesMax = 4096;  // notes, URLs, arguments and headers
-inline constexpr std::size_t kTextsMax = 64;             // arguments, headers, metadata, tagged addresses
+inline constexpr std::size_t kChecksMax = 1000;
+inline constexpr std::size_t kCheckTextBytesMax = 64 << 10;  // notes, URLs, arguments and headers
+inline constexpr std::size_t kTextsMax = 1000;               // arguments, headers, metadata, tagged addresses
 // Longer times are mistakes, and would overflow sums.
 inline constexpr Duration kLongestGiven = std::chrono::hours(24 * 366);
 inline constexpr std::string_view kTextWithLines = "a text that may have several lines";

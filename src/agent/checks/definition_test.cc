@@ -22,12 +22,12 @@ Result<CheckDefinition> check_in(const std::string& json, Source source = Source
     return service.checks.at(0);
   });
 }
-std::string fault_in(std::string_view json, Source source = Source::file) {
+std::string error_in(std::string_view json, Source source = Source::file) {
   const auto read = service_in(json, source);
   return read ? "" : describe(read.error());
 }
-std::string check_fault(const std::string& json, Source source = Source::file) {
-  return fault_in(R"({"name": "web", "check": )" + json + "}", source);
+std::string check_error(const std::string& json, Source source = Source::file) {
+  return error_in(R"({"name": "web", "check": )" + json + "}", source);
 }
 
 TEST(Definition, a_registration_of_consul_and_our_own_spelling_mean_the_same) {
@@ -76,13 +76,13 @@ TEST(Definition, the_keys_of_a_check_tell_its_kind) {
       {R"({"grpc": "127.0.0.1:80/my.Service", "grpc_use_tls": true})", CheckKind::grpc, "127.0.0.1:80/my.Service"},
       {R"({"alias_service": "db"})", CheckKind::alias, "db"},
   };
-  for (const auto& one : cases) {
-    const auto check = check_in(one.json);
-    ASSERT_TRUE(check) << one.json << describe(check.error());
-    EXPECT_EQ(check->kind, one.kind) << one.json;
-    EXPECT_EQ(check->target, one.target);
-    EXPECT_EQ(check->run.size(), one.kind == CheckKind::command ? 2u : 0u);
-    EXPECT_EQ(check->tls, one.kind == CheckKind::grpc);
+  for (const auto& example : cases) {
+    const auto check = check_in(example.json);
+    ASSERT_TRUE(check) << example.json << describe(check.error());
+    EXPECT_EQ(check->kind, example.kind) << example.json;
+    EXPECT_EQ(check->target, example.target);
+    EXPECT_EQ(check->run.size(), example.kind == CheckKind::command ? 2u : 0u);
+    EXPECT_EQ(check->tls, example.kind == CheckKind::grpc);
   }
 }
 
@@ -94,6 +94,7 @@ TEST(Definition, what_is_written_can_be_read) {
         R"({"name": "web", "maintenance": "new disk", "checks": [
                {"ttl": "90s", "status": "warning", "id": "a", "name": "A", "notes": "n\nm"},
                {"run": ["/bin/true", ""], "timeout": "1s"}, {"alias_service": "db"},
+               {"udp": "a:1"}, {"alias_node": "n2"}, {"alias_node": "n2", "alias_service": "db"},
                {"grpc": "a:1/s", "grpc_use_tls": true, "tls_skip_verify": true, "tls_server_name": "x"},
                {"tcp": "a:1", "interval": "90m", "success_before_passing": 2, "failures_before_warning": 3,
                 "failures_before_critical": 4, "deregister_after": "2h"},
@@ -111,28 +112,26 @@ TEST(Definition, what_is_written_can_be_read) {
 TEST(Definition, only_the_configuration_may_name_commands) {
   for (const Source source : {Source::api, Source::consul}) {
     EXPECT_EQ(
-        check_fault(R"({"Args": ["/bin/true"], "Interval": "10s"})", source),
+        check_error(R"({"Args": ["/bin/true"], "Interval": "10s"})", source),
         "service \"web\": check 1: commands come only from the configuration, so that nobody can run programs "
         "here over the network; write this check into the configuration, or use http, tcp, grpc or ttl");
   }
 }
 
 TEST(Definition, checks_that_cannot_be_done_are_refused) {
-  for (const char* json :
-       {R"({"UDP": "a:1"})", R"({"OSService": "x"})", R"({"AliasNode": "n2", "AliasService": "db"})",
-        R"({"AliasNode": "n2"})", R"({"DockerContainerID": "x", "Args": ["a"]})"}) {
-    EXPECT_NE(check_fault(json, Source::consul).find("is not supported"), std::string::npos) << json;
+  for (const char* json : {R"({"OSService": "x"})", R"({"DockerContainerID": "x", "Args": ["a"]})"}) {
+    EXPECT_NE(check_error(json, Source::consul).find("is not supported"), std::string::npos) << json;
   }
-  EXPECT_NE(check_fault(R"({"name": "x"})", Source::consul).find("does not say what to check"), std::string::npos);
-  EXPECT_NE(fault_in(R"({"Name": "web", "Connect": {"SidecarService": {"Port": 1}}})", Source::consul), "");
+  EXPECT_NE(check_error(R"({"name": "x"})", Source::consul).find("does not say what to check"), std::string::npos);
+  EXPECT_NE(error_in(R"({"Name": "web", "Connect": {"SidecarService": {"Port": 1}}})", Source::consul), "");
 }
 
 TEST(Definition, unknown_keys_are_errors) {
-  EXPECT_EQ(check_fault(R"({"tcp": "a:1", "intervall": "1s"})"),
+  EXPECT_EQ(check_error(R"({"tcp": "a:1", "intervall": "1s"})"),
             "service \"web\": check 1: there is no key \"intervall\"; did you mean \"interval\"?");
-  EXPECT_EQ(fault_in(R"({"name": "web", "prot": 80})", Source::api),
+  EXPECT_EQ(error_in(R"({"name": "web", "prot": 80})", Source::api),
             "service \"web\": there is no key \"prot\"; did you mean \"port\"?");
-  EXPECT_NE(fault_in(R"({"name": "web", "prot": 80})", Source::consul_file), "");
+  EXPECT_NE(error_in(R"({"name": "web", "prot": 80})", Source::consul_file), "");
 }
 
 TEST(Definition, what_clients_of_consul_send_by_default_is_accepted) {
@@ -168,6 +167,8 @@ TEST(Definition, a_field_of_consul_that_has_no_effect_is_accepted_and_named) {
       {R"("Check": {"TCP": "a:1", "Shell": "/bin/sh"})", "shell"},
       {R"("Check": {"TCP": "a:1", "Interval": "500ms"})", "interval"},
       {R"("Check": {"TCP": "a:1", "Intervall": "5s"})", "Intervall"},
+      {R"("Check": {"TCP": "a:1", "HTTP": "http://a/"})", "tcp"},
+      {R"("Check": {"AliasNode": "n2", "Interval": "1h"})", "interval"},
       {R"("Service": "db")", "Service"},
       {R"("Token": "secret")", "token"},
       {R"("Prot": 80)", "Prot"},
@@ -185,38 +186,38 @@ TEST(Definition, a_field_of_consul_that_has_no_effect_is_accepted_and_named) {
 
 TEST(Definition, limits_are_above_what_nomad_and_traefik_send) {
   const std::string id(kInstanceIdBytesMax, 'i');
-  boost::json::object service{{"name", "web"}, {"id", id}, {"tags", boost::json::array(1000, "tag")}};
+  boost::json::object service{{"name", "web"}, {"id", id}, {"tags", boost::json::array(8000, "")}};
   service["check"] = boost::json::object{{"id", "service:" + id}, {"ttl", "1s"}};
   EXPECT_TRUE(read_service(service, Source::consul));
   service["tags"].as_array().emplace_back("more");
   EXPECT_EQ(describe(read_service(service, Source::consul).error()),
-            "service \"" + id + "\": \"tags\" has 1001 entries; use at most 1000");
+            "service \"" + id + "\": \"tags\" has 8001 entries; use at most 8000");
 }
 
 TEST(Definition, an_address_that_nobody_can_dial_does_not_spoil_a_file) {
   const char* json = R"({"name": "web", "address": "10.0.0.256"})";
-  EXPECT_EQ(fault_in(json, Source::file), "");
-  EXPECT_NE(fault_in(json, Source::api), "");
+  EXPECT_EQ(error_in(json, Source::file), "");
+  EXPECT_NE(error_in(json, Source::api), "");
 }
 
 TEST(Definition, what_consul_files_usually_have_is_accepted) {
   for (const Source source : {Source::file, Source::api, Source::consul}) {
-    EXPECT_EQ(fault_in(R"({"name": "web", "enable_tag_override": false, "kind": "", "connect": {"native": false},
+    EXPECT_EQ(error_in(R"({"name": "web", "enable_tag_override": false, "kind": "", "connect": {"native": false},
                            "tagged_addresses": {"lan": {"address": "10.0.0.1", "port": 80}},
                            "proxy": {"mode": "", "mesh_gateway": {}, "expose": {"paths": [null]}}})",
                        source),
               "");
-    EXPECT_NE(fault_in(R"({"name": "web", "proxy": {"expose": {"checks": true}}})", source), "");
+    EXPECT_NE(error_in(R"({"name": "web", "proxy": {"expose": {"checks": true}}})", source), "");
   }
-  EXPECT_NE(check_fault(R"({"http": "", "tls_skip_verify": false})"), "") << "a check is never left out silently";
+  EXPECT_NE(check_error(R"({"http": "", "tls_skip_verify": false})"), "") << "a check is never left out silently";
 }
 
 TEST(Definition, a_registration_in_another_table_is_explained) {
-  EXPECT_EQ(fault_in(R"({"service": {"name": "web"}, "id": "web"})", Source::api),
+  EXPECT_EQ(error_in(R"({"service": {"name": "web"}, "id": "web"})", Source::api),
             "service: the registration is inside \"service\"; send what is inside \"service\"");
 }
 
-TEST(Definition, faults_say_what_is_wrong) {
+TEST(Definition, errors_say_what_is_wrong) {
   const std::pair<const char*, const char*> checks[] = {
       {R"({"tcp": "a:1", "interval": "100ms"})", "\"interval\" is 100ms; use 1s or more"},
       {R"({"tcp": "a:1", "interval": 10})", "\"interval\" is not a duration"},
@@ -234,7 +235,7 @@ TEST(Definition, faults_say_what_is_wrong) {
       {R"("tcp")", "it is not a table"},
   };
   for (const auto& [json, expected] : checks)
-    EXPECT_NE(check_fault(json).find(expected), std::string::npos) << check_fault(json);
+    EXPECT_NE(check_error(json).find(expected), std::string::npos) << check_error(json);
   const std::pair<const char*, const char*> services[] = {
       {R"({"port": 80})", "service: it has no name"},
       {R"({"name": "web", "port": 65536})", "\"port\" is out of range"},
@@ -242,7 +243,7 @@ TEST(Definition, faults_say_what_is_wrong) {
       {R"({"name": "web", "weights": {"passing": 0}})", "weights: \"passing\" is out of range"},
   };
   for (const auto& [json, expected] : services)
-    EXPECT_NE(fault_in(json).find(expected), std::string::npos) << fault_in(json);
+    EXPECT_NE(error_in(json).find(expected), std::string::npos) << error_in(json);
 }
 
 TEST(Definition, a_check_by_itself_names_its_service) {

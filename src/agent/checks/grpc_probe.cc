@@ -10,7 +10,7 @@
 
 #include "agent/checks/http2_session.h"
 #include "agent/checks/tcp_probe.h"
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "http/client_stream.h"
 
 namespace hearsay::agent {
@@ -73,12 +73,12 @@ class GrpcAttempt final : public Attempt {
   }
 
   Probed out_of_time() const override {
-    return because((stream_ ? stream_->silence() : "no answer") + " within " + duration_text(check_.timeout));
+    return because((stream_ ? stream_->silence() : "no answer") + " within " + base::duration_text(check_.timeout));
   }
 
  private:
   std::string text(const std::string& result) const { return "gRPC " + check_.target + ": " + result; }
-  Probed because(const std::string& fault) const { return {Health::critical, text(fault)}; }
+  Probed because(const std::string& error) const { return {Health::critical, text(error)}; }
   void finish(Probed found) {
     if (stream_) stream_->close();
     std::exchange(done_, nullptr)(std::move(found));

@@ -7,7 +7,7 @@
 
 #include "agent/checks/http2_session.h"
 #include "agent/checks/tcp_probe.h"
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "http/client_stream.h"
 
 namespace hearsay::agent {
@@ -30,7 +30,7 @@ class PingAttempt final : public Attempt {
 
   Probed out_of_time() const override {
     return {Health::critical,
-            text((stream_ ? stream_->silence() : "no answer") + " within " + duration_text(check_.timeout))};
+            text((stream_ ? stream_->silence() : "no answer") + " within " + base::duration_text(check_.timeout))};
   }
 
  private:

@@ -8,9 +8,9 @@
 
 #include "agent/checks/url.h"
 #include "agent/config/secrets.h"
-#include "agent/text.h"
 #include "base/ascii.h"
 #include "base/base64.h"
+#include "base/duration_text.h"
 #include "http/round_trip.h"
 
 namespace hearsay::agent {
@@ -60,14 +60,15 @@ class HttpAttempt final : public Attempt {
 
   Probed out_of_time() const override {
     if (trip_ && trip_->response().head_done()) return result();
-    return because((trip_ ? trip_->stream().silence() : "no answer") + " within " + duration_text(check_.timeout));
+    return because((trip_ ? trip_->stream().silence() : "no answer") + " within " +
+                   base::duration_text(check_.timeout));
   }
 
  private:
   std::string text(const std::string& result) const {
     return "HTTP " + check_.method + " " + public_url(url_.text()) + ": " + result;
   }
-  Probed because(const std::string& fault) const { return {Health::critical, text(fault)}; }
+  Probed because(const std::string& error) const { return {Health::critical, text(error)}; }
 
   Probed result() const {
     const unsigned status = trip_->response().head().status;

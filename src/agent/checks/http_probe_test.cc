@@ -63,8 +63,8 @@ class CannedServer {
         serve(std::make_shared<tcp::socket>(std::move(socket)));
       } else {
         const auto stream = std::make_shared<Tls>(std::move(socket), *tls_);
-        stream->async_handshake(Tls::server, [=, this](ErrorCode fault) {
-          if (!fault) serve(stream);
+        stream->async_handshake(Tls::server, [=, this](ErrorCode handshake_error) {
+          if (!handshake_error) serve(stream);
         });
       }
       accept();
@@ -122,7 +122,7 @@ TEST_F(HttpProbeTest, the_request_is_as_described) {
                     Not(HasSubstr("Host:")), Not(HasSubstr("Length: 7")), EndsWith("\r\n\r\nping")));
 }
 
-TEST_F(HttpProbeTest, faults_of_the_check_are_explained) {
+TEST_F(HttpProbeTest, errors_of_the_check_are_explained) {
   const CannedServer server(loop_, {answer_of("200 OK")});
   EXPECT_THAT(probe_once(loop_, web_check("10.0.0.1:80")).output, HasSubstr("is no URL"));
   CheckDefinition check = web_check(server.at());

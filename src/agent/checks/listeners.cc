@@ -149,7 +149,7 @@ struct Listeners::Impl : std::enable_shared_from_this<Listeners::Impl> {
     auto found = present();
     if (!found) return;
     const bool lost = std::ranges::any_of(
-        watched, [&](const auto& one) { return one.second.listens == true && !found->contains(one.first); });
+        watched, [&](const auto& entry) { return entry.second.listens == true && !found->contains(entry.first); });
     // While others open and close sockets, the kernel's list may miss one.
     if (lost) {
       const auto again = present();
@@ -191,7 +191,7 @@ Listeners::~Listeners() {
 void Listeners::watch(Places places) {
   auto& known = impl_->watched;
   const bool idle = known.empty();
-  std::erase_if(known, [&](const auto& one) { return !places.contains(one.first); });
+  std::erase_if(known, [&](const auto& entry) { return !places.contains(entry.first); });
   for (auto& [service, at] : places) {
     Impl::State& state = known[service];
     if (!state.has_port_of(at)) state.listens.reset();

@@ -112,20 +112,20 @@ TEST(Listening, every_address_and_name_of_the_machine_is_local) {
       {"127.0.0.2", "", "127.0.0.1", "nobody"},
       {"127.0.0.2", "localhost", "::1", "listens"},
   };
-  for (const auto& one : cases) {
-    const MachineNetwork network{ip(one.member),
+  for (const auto& example : cases) {
+    const MachineNetwork network{ip(example.member),
                                  "n1",
                                  {ip("10.0.0.1"), ip("10.0.1.1"), ip("fe80::1")},
-                                 {ip(one.socket)},
+                                 {ip(example.socket)},
                                  {{"N1", {}}, {"n1.example", {ip("127.0.1.1")}}, {"n2.example", {ip("10.0.0.2")}}}};
-    const auto found = judge_listening(one.instance, 80, network);
+    const auto found = judge_listening(example.instance, 80, network);
     EXPECT_STREQ(!found             ? "unknown"
                  : found->at_member ? "at the member"
                  : found->listens   ? "listens"
                  : found->is_local  ? "nobody"
                                     : "elsewhere",
-                 one.expected)
-        << one.instance << " " << one.socket;
+                 example.expected)
+        << example.instance << " " << example.socket;
   }
 }
 

@@ -21,7 +21,7 @@ bool is_same_name(std::string_view address, std::string_view name) {
 Result<Address> ip_in(std::string_view address) { return parse_address(address.substr(0, address.find('%'))); }
 
 bool has_ip(const std::vector<Address>& all, const Address& ip) {
-  return std::ranges::any_of(all, [&](const Address& one) { return same_ip(one, ip); });
+  return std::ranges::any_of(all, [&](const Address& address) { return same_ip(address, ip); });
 }
 
 // The addresses of this machine for which `address` stands. None: not known yet.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
 #include <chrono>
 #include <deque>
 #include <fstream>
@@ -13,6 +14,7 @@
 #include <utility>
 
 #include "agent/checks/machine.h"
+#include "agent/checks/member_alias.h"
 #include "agent/checks/port_watch.h"
 #include "agent/checks/probe.h"
 #include "agent/checks/saved_services.h"
@@ -27,6 +29,8 @@ namespace hearsay::agent {
 namespace {
 
 constexpr Duration kPublishAgainAfter = std::chrono::seconds(10);
+// An agent that has just started may not know the target of an alias yet. Until then, the saved health stays.
+constexpr Duration kAliasTargetAwaited = std::chrono::seconds(5);
 
 // Empty without a file.
 std::string directory_of(const std::string& file) {
@@ -120,6 +124,7 @@ struct LocalServices::Impl : std::enable_shared_from_this<LocalServices::Impl> {
   }
 
   void start(const ServiceTable::Run& run) {
+    if (run.definition.is_alias()) return follow_member(run);
     probes[run.number] =
         probe(loop, run.definition, [weak = weak_from_this(), number = run.number](const Probed& found) {
           const auto self = weak.lock();
@@ -127,6 +132,25 @@ struct LocalServices::Impl : std::enable_shared_from_this<LocalServices::Impl> {
           self->table.on_result(number, found, self->clock.now());
           self->settle();
         });
+  }
+
+  // Posted, because members() may answer at once, and settle() must not call itself.
+  void follow_member(const ServiceTable::Run& run) {
+    boost::asio::post(loop, [weak = weak_from_this(), run] {
+      const auto self = weak.lock();
+      if (!self) return;
+      self->cluster.members([weak, run](const Cluster::Members& members, Now) {
+        if (const auto again = weak.lock()) again->finish_alias(run, *members);
+      });
+    });
+  }
+
+  void finish_alias(const ServiceTable::Run& run, const std::vector<Member>& members) {
+    const Now now = clock.now();
+    const auto found = find_aliased_health(run.definition, members, cluster);
+    const Health if_unknown = now.steady - started < kAliasTargetAwaited ? run.health : Health::critical;
+    table.on_result(run.number, {found.value_or(if_unknown), describe_aliased(run.definition, found)}, now);
+    settle();
   }
 
   void publish(const std::string& id) {
@@ -139,6 +163,12 @@ struct LocalServices::Impl : std::enable_shared_from_this<LocalServices::Impl> {
   }
 
   // A change is published first, and enters the table only if that worked. So a refused one leaves nothing behind.
+  // The id under which a program's check is listed.
+  std::string listed_id(const std::string& check) const {
+    const std::string renamed = std::string(kRenamedCheckId) + check;
+    return is_reserved_check_id(check) && table.owner_of(renamed) ? renamed : check;
+  }
+
   // Changes take turns, because each must be tried with the effects of those before it.
   void submit(ServiceChange change, Done done) {
     waiting.emplace_back(std::move(change), std::move(done));
@@ -181,6 +211,7 @@ struct LocalServices::Impl : std::enable_shared_from_this<LocalServices::Impl> {
   Log& log;
   const std::string boot = id_of_boot();
   net::SystemClock clock;
+  const Time started = clock.now().steady;
   ServiceTable table;
   PortWatch ports;
   Machine machine;
@@ -205,11 +236,10 @@ LocalServices::~LocalServices() { impl_->end(); }
 void LocalServices::set_address(const Address& advertised) { impl_->ports.set_member(advertised); }
 
 void LocalServices::configure(const std::vector<ServiceDefinition>& services,
-                              std::vector<std::string> critical_machine_checks,
-                              const std::vector<CheckDefinition>& member_checks) {
+                              std::vector<std::string> critical_machine_checks, const SeparateChecks& checks) {
   const Now now = impl_->clock.now();
   impl_->table.set_critical_machine_checks(std::move(critical_machine_checks));
-  impl_->table.configure(services, now, member_checks);
+  impl_->table.configure(services, now, checks);
   if (!std::exchange(impl_->restored, true) && impl_->file)
     impl_->table.restore(impl_->file->load(), impl_->boot, now);
   impl_->settle();
@@ -233,11 +263,11 @@ void LocalServices::set_maintenance(const std::string& id, std::optional<std::st
 Result<void> LocalServices::remove(const std::string& id) { return impl_->settled(impl_->table.remove(id)); }
 
 Result<void> LocalServices::remove_check(const std::string& id) {
-  return impl_->settled(impl_->table.remove_check(id));
+  return impl_->settled(impl_->table.remove_check(impl_->listed_id(id)));
 }
 
 Result<void> LocalServices::report(const std::string& check, Health health, std::string output) {
-  return impl_->settled(impl_->table.report(check, health, output, impl_->clock.now()));
+  return impl_->settled(impl_->table.report(impl_->listed_id(check), health, output, impl_->clock.now()));
 }
 
 std::vector<std::string> LocalServices::services_of(const std::string& id) const {
@@ -252,8 +282,14 @@ std::vector<std::string> LocalServices::services_of(const std::string& id) const
   return out;
 }
 
-std::optional<std::string> LocalServices::owner_of_check(const std::string& id) const {
-  return impl_->table.owner_of(id);
+std::vector<std::string> LocalServices::owners_of_check(const std::string& id) const {
+  std::vector<std::string> checks = impl_->table.renamed_ttl_checks(impl_->listed_id(id));
+  checks.insert(checks.begin(), impl_->listed_id(id));
+  std::vector<std::string> owners;
+  for (const std::string& check : checks) {
+    if (auto owner = impl_->table.owner_of(check)) owners.push_back(*std::move(owner));
+  }
+  return owners;
 }
 
 void LocalServices::hide_ids(bool hide) { impl_->table.hides_ids = hide; }
@@ -273,7 +309,7 @@ Error LocalServices::or_elsewhere(const Error& error, const std::string& id) con
           "it is on " + base::listed(members) + ": ask the agent there"};
 }
 
-std::string LocalServices::saving_fault() const { return impl_->file ? impl_->file->fault() : ""; }
+std::string LocalServices::saving_error() const { return impl_->file ? impl_->file->error() : ""; }
 
 std::vector<LocalInstance> LocalServices::instances() const { return impl_->table.instances(); }
 

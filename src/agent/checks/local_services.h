@@ -68,10 +68,9 @@ class LocalServices {
   // The address that this member advertises. Ports are not watched without it.
   void set_address(const Address& advertised);
   // Registers those of the configuration, and deregisters those that it no longer has. The first call also restores
-  // saved registrations.
+  // saved registrations. Each of `checks` runs whenever its instance exists, wherever that is registered.
   void configure(const std::vector<ServiceDefinition>& services,
-                 std::vector<std::string> critical_machine_checks = {},
-                 const std::vector<CheckDefinition>& member_checks = {});
+                 std::vector<std::string> critical_machine_checks = {}, const SeparateChecks& checks = {});
 
   // These three answer when the change is in the catalogue. After an error, nothing has changed.
   // Errors: invalid_argument; wrong_state (the configuration has this id); those of RegisterService.
@@ -92,7 +91,7 @@ class LocalServices {
   // For people: adds to not_found which other members have this id. It reads the whole catalogue.
   Error or_elsewhere(const Error& error, const std::string& id) const;
   // Why the latest changes are not saved, with the cure; empty: they are, or will be soon.
-  std::string saving_fault() const;
+  std::string saving_error() const;
 
   // By id.
   std::vector<LocalInstance> instances() const;
@@ -101,8 +100,8 @@ class LocalServices {
   void hide_ids(bool hide);
   // The service of the instance with this ID, and those of registrations that wait to get it.
   std::vector<std::string> services_of(const std::string& id) const;
-  // The ID of its instance; empty: the member. None: there is no such check.
-  std::optional<std::string> owner_of_check(const std::string& id) const;
+  // The ids of the instances that a report for this check can change. "" stands for the member.
+  std::vector<std::string> owners_of_check(const std::string& id) const;
   // The reason of the maintenance of an instance, or with id "" of the whole member.
   std::optional<std::string> maintenance(const std::string& id) const;
   // All checks of the machine, also those that pass or do not count.

@@ -172,10 +172,10 @@ TEST_F(LocalServicesTest, leave_a_file_that_cannot_be_read) {
   std::filesystem::create_directory(file());  // which even root cannot read
   ServicesFile saved(file(), log_);
   EXPECT_EQ(saved.load(), SavedServices{});
-  EXPECT_NE(saved.fault().find("cannot read " + file()), std::string::npos) << saved.fault();
+  EXPECT_NE(saved.error().find("cannot read " + file()), std::string::npos) << saved.error();
   services_->configure({});
   ASSERT_TRUE(add(reporting("web")));
-  EXPECT_EQ(services_->saving_fault(), saved.fault());
+  EXPECT_EQ(services_->saving_error(), saved.error());
   start();
   EXPECT_TRUE(std::filesystem::is_directory(file()));
   EXPECT_FALSE(std::filesystem::exists(file() + ".damaged"));

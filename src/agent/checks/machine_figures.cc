@@ -9,31 +9,22 @@
 #include <sstream>
 #include <string_view>
 
+#include "runtime/disk/kernel_file.h"
 #include "runtime/net/socket.h"
 
 namespace hearsay::agent {
 namespace {
 
-// The number after this word in a file: "MemTotal:  123 kB"; an empty word: its first. None: it has none.
-std::optional<std::uint64_t> number_in(const std::string& path, std::string_view word = {}) {
-  std::ifstream file(path);
-  std::string next;
-  while (!word.empty() && next != word) {
-    if (!(file >> next)) return std::nullopt;
-  }
-  std::uint64_t value = 0;
-  if (!(file >> value)) return std::nullopt;
-  return value;
-}
-
 // What a control group may use, and what is left. Files that it has read can be dropped, so they count as left.
 MemoryFigures memory_of_group(const std::string& path, bool v2) {
-  const auto limit = number_in(path + (v2 ? "/memory.max" : "/memory.limit_in_bytes"));  // "max": none
-  const auto used = number_in(path + (v2 ? "/memory.current" : "/memory.usage_in_bytes"));
+  const auto limit =
+      disk::number_in<std::uint64_t>(path + (v2 ? "/memory.max" : "/memory.limit_in_bytes"));  // "max": none
+  const auto used = disk::number_in<std::uint64_t>(path + (v2 ? "/memory.current" : "/memory.usage_in_bytes"));
   if (!limit || !used) return {};
   std::uint64_t files = 0;
   for (const char* kind : {"inactive_file", "active_file"})
-    files += number_in(path + "/memory.stat", std::string(v2 ? "" : "total_") + kind).value_or(0);
+    files +=
+        disk::number_in<std::uint64_t>(path + "/memory.stat", std::string(v2 ? "" : "total_") + kind).value_or(0);
   return {*limit, *limit - std::min(*limit, *used - std::min(*used, files)), true};
 }
 
@@ -72,8 +63,8 @@ DiskFigures read_disk(std::string path) {
 
 MemoryFigures read_memory(const std::string& root) {
   const std::string file = root + "/proc/meminfo";
-  const auto all = number_in(file, "MemTotal:");
-  const auto available = number_in(file, "MemAvailable:");
+  const auto all = disk::number_in<std::uint64_t>(file, "MemTotal:");
+  const auto available = disk::number_in<std::uint64_t>(file, "MemAvailable:");
   if (!all || !available || *all == 0) return {};
   MemoryFigures least{*all * 1024, std::min(*all * 1024, *available * 1024 + spare_cache_of_zfs(root)), false};
   const std::uint64_t machine = least.bytes;

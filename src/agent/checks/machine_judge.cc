@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 
 namespace hearsay::agent {
 namespace {
@@ -27,7 +27,7 @@ Health judge_left(std::uint64_t left, const LowMarks& marks, Health before) {
   return is_below(marks.warning, Health::warning) ? Health::warning : Health::passing;
 }
 
-std::string size_text(std::uint64_t bytes) {
+std::string binary_size_text(std::uint64_t bytes) {
   const auto size = static_cast<double>(bytes);
   return size < kGiB ? fmt::format("{:.0f} MiB", size / kMiB) : fmt::format("{:.1f} GiB", size / kGiB);
 }
@@ -35,7 +35,7 @@ std::string size_text(std::uint64_t bytes) {
 }  // namespace
 
 Probed judge_disk(const DiskFigures& disk, Health before) {
-  if (!disk.fault.empty()) return {Health::critical, disk.fault};
+  if (!disk.error.empty()) return {Health::critical, disk.error};
   if (disk.read_only) return {Health::critical, "it is read-only"};
   const auto all = static_cast<double>(disk.bytes);
   const auto inodes = static_cast<double>(disk.inodes);
@@ -48,14 +48,14 @@ Probed judge_disk(const DiskFigures& disk, Health before) {
                        : judge_left(disk.inodes_free,
                                     {std::min(inodes * 0.05, 10'000.0), std::min(inodes * 0.01, 1'000.0)}, before);
   if (names > space) return {names, fmt::format("{} of {} inodes are free", disk.inodes_free, disk.inodes)};
-  return {space, size_text(disk.bytes_free) + " of " + size_text(disk.bytes) + " are free"};
+  return {space, binary_size_text(disk.bytes_free) + " of " + binary_size_text(disk.bytes) + " are free"};
 }
 
 Probed judge_memory(const MemoryFigures& memory, Health before) {
   if (memory.bytes == 0) return {Health::passing, "not known"};
   const auto all = static_cast<double>(memory.bytes);
   return {judge_left(memory.bytes_available, {all * 0.05, all * 0.02}, before),
-          size_text(memory.bytes_available) + " of " + size_text(memory.bytes) + " are available" +
+          binary_size_text(memory.bytes_available) + " of " + binary_size_text(memory.bytes) + " are available" +
               (memory.is_group ? " to this control group" : "")};
 }
 
@@ -99,8 +99,8 @@ Probed ClockJumps::look(const Now& now) {
   }
   if (!warns_until_ || now.steady >= *warns_until_) return {Health::passing, "it runs evenly"};
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(jump_ < Duration{} ? -jump_ : jump_);
-  return {Health::warning,
-          "it jumped " + std::string(jump_ < Duration{} ? "back" : "forward") + " by " + duration_text(seconds)};
+  return {Health::warning, "it jumped " + std::string(jump_ < Duration{} ? "back" : "forward") + " by " +
+                               base::duration_text(seconds)};
 }
 
 }  // namespace hearsay::agent

@@ -1,6 +1,6 @@
 // Judges the figures of a machine: pure functions, without clock or system.
 //
-// What is bad for a moment, or normal while people compile or copy files, is no fault. To get better takes a fifth
+// What is bad for a moment, or normal while people compile or copy files, is no error. To get better takes a fifth
 // more than not getting worse, so that nothing alternates around a limit.
 #pragma once
 
@@ -15,7 +15,7 @@
 namespace hearsay::agent {
 
 struct DiskFigures {
-  std::string fault;  // why the system does not tell the rest; empty: it does
+  std::string error;  // why the system does not tell the rest; empty: it does
   bool read_only = false;
   std::uint64_t bytes = 0;  // 0: this file system has no size
   std::uint64_t bytes_free = 0;
@@ -37,7 +37,7 @@ struct LoadFigures {
   unsigned processors = 1;
   std::optional<double> waiting_percent{};  // the time in which one of them had to wait (/proc/pressure/cpu)
 };
-// Never critical. A compiler on all processors already makes others wait all the time, so that alone is no fault.
+// Never critical. A compiler on all processors already makes others wait all the time, so that alone is no error.
 Probed judge_load(const LoadFigures& load, Health before);
 
 // Takes another health only after it was found twice in a row.

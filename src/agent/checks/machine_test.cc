@@ -167,7 +167,7 @@ TEST_F(MachineFigures, load_and_pressure_are_those_of_five_minutes) {
 TEST_F(MachineFigures, a_directory_that_is_not_there_yet_is_on_the_disk_above) {
   EXPECT_GT(read_disk(root_ + "/not/yet").bytes, 0u);
   EXPECT_GT(read_disk("not/yet").bytes, 0u);
-  EXPECT_EQ(read_disk(root_ + "/proc/meminfo/x").fault, "it does not work: Not a directory");
+  EXPECT_EQ(read_disk(root_ + "/proc/meminfo/x").error, "it does not work: Not a directory");
 }
 
 TEST(Machine, it_checks_this_machine) {

@@ -7,9 +7,11 @@
 #include <limits>
 #include <set>
 
-#include "agent/text.h"
+#include "api/text.h"
 #include "base/ascii.h"
+#include "base/duration_text.h"
 #include "base/listed.h"
+#include "base/words.h"
 
 namespace hearsay::agent {
 namespace {
@@ -38,7 +40,20 @@ bool says_something(const boost::json::value& value) {
   return is_given(value);
 }
 
-std::string key_in_quotes(std::string_view name) { return "\"" + printable(name.substr(0, 64)) + "\""; }
+bool is_negative_duration(const boost::json::value& value) {
+  const auto* text = value.if_string();
+  return text != nullptr && text->starts_with('-') && base::parse_duration({text->data() + 1, text->size() - 1});
+}
+
+std::string with_spaces_for_control_characters(std::string text, bool may_have_lines) {
+  for (char& c : text) {
+    if (may_have_lines && (c == '\n' || c == '\r' || c == '\t')) continue;
+    if (static_cast<unsigned char>(c) < ' ' || c == 0x7f) c = ' ';
+  }
+  return text;
+}
+
+std::string key_in_quotes(std::string_view name) { return "\"" + api::printable(name.substr(0, 64)) + "\""; }
 
 }  // namespace
 
@@ -87,7 +102,7 @@ std::optional<settings::Value> ObjectReader::value_for(const settings::Type& typ
       const Duration least(range.least);
       const Duration time = duration(names, Duration::zero(), least);
       if (time == Duration::zero()) return std::nullopt;
-      return duration_text(time);
+      return base::duration_text(time);
     }
     default:
       return type.what == kTextWithLines ? lines(names, range.most) : text(names, range.most);
@@ -117,26 +132,27 @@ bool ObjectReader::has_table(std::string_view name) {
 
 std::optional<std::string> ObjectReader::text_of(const boost::json::value& value, std::string_view name,
                                                  std::size_t bytes_max, bool may_have_lines) {
-  if (value.is_null() && source_ == Source::consul) return "";  // an entry of a list or table, as Go reads it
+  // Go reads such an entry of a list or table as empty.
+  if (value.is_null() && is_for_consul(source_)) return "";
   const auto* text = value.if_string();
   if (text == nullptr) {
     refuse(key_in_quotes(name) + " is not a text", "put it into quotes");
     return std::nullopt;
   }
-  if (text->size() > bytes_max) {
+  if (refuses_size(text->size(), bytes_max)) {
     refuse(key_in_quotes(name) + " has " + std::to_string(text->size()) + " bytes",
            "use at most " + std::to_string(bytes_max));
     return std::nullopt;
   }
-  const bool is_clean = std::ranges::none_of(*text, [&](char c) {
-    if (may_have_lines && (c == '\n' || c == '\r' || c == '\t')) return false;
-    return static_cast<unsigned char>(c) < ' ' || c == 0x7f;
-  });
-  if (!is_clean) {
-    refuse(key_in_quotes(name) + " has control characters", "remove them");
-    return std::nullopt;
+  const std::string given(text->data(), text->size());
+  std::string clean = with_spaces_for_control_characters(given, may_have_lines);
+  if (clean == given) return clean;
+  if (source_ == Source::consul_file) {
+    skip(api::printable(name), "has control characters, which are replaced by spaces");
+    return clean;
   }
-  return std::string(text->data(), text->size());
+  refuse(key_in_quotes(name) + " has control characters", "remove them");
+  return std::nullopt;
 }
 
 std::string ObjectReader::text(Names names, std::size_t bytes_max) {
@@ -150,12 +166,12 @@ std::string ObjectReader::lines(Names names, std::size_t bytes_max) {
 }
 
 std::vector<std::string> ObjectReader::texts(Names names, std::size_t count_max, std::size_t bytes_max) {
-  const std::string_view name = *names.begin();
   const auto* value = find(names);
   std::vector<std::string> out;
   if (value == nullptr) return out;
+  const std::string name = base::lower_case(std::ranges::find(entries_, value, &Entry::value)->key);
   const auto* list = value->if_array();
-  if (list != nullptr && list->size() > count_max) {
+  if (list != nullptr && refuses_size(list->size(), count_max)) {
     refuse(key_in_quotes(name) + " has " + std::to_string(list->size()) + " entries",
            "use at most " + std::to_string(count_max));
     return out;
@@ -184,16 +200,16 @@ ObjectReader::Table ObjectReader::table(Names names, std::size_t count_max, std:
     return out;
   }
   const auto add = [&](std::string_view key, const boost::json::value& entry) {
-    if (auto text = text_of(entry, std::string(name) + "." + std::string(key), bytes_max, false))
-      out.emplace_back(key, *std::move(text));
+    const std::string path = std::string(name) + "." + std::string(key);
+    if (auto text = text_of(entry, path, bytes_max, false)) out.emplace_back(key, *std::move(text));
   };
   for (const auto& [key, entry] : *table) {
     if (const auto* list = entry.if_array()) {
-      for (const auto& one : *list) add(key, one);
+      for (const auto& item : *list) add(key, item);
     } else {
       add(key, entry);
     }
-    if (out.size() <= count_max) continue;
+    if (!refuses_size(out.size(), count_max)) continue;
     refuse(key_in_quotes(name) + " has too many entries", "use at most " + std::to_string(count_max));
     break;
   }
@@ -213,37 +229,52 @@ std::uint64_t ObjectReader::number(Names names, std::uint64_t otherwise, std::ui
   boost::system::error_code error;
   const auto number = value->to_number<std::uint64_t>(error);
   if (!error && number >= least && number <= most) return number;
-  refuse(
-      key_in_quotes(*names.begin()) + (error && !value->is_int64() ? " is not a whole number" : " is out of range"),
-      "write a number from " + std::to_string(least) + " to " + std::to_string(most) + ", without quotes");
+  const std::string cure =
+      "write a number from " + std::to_string(least) + " to " + std::to_string(most) + ", without quotes";
+  if (error && value->is_double()) {
+    refuse_value(key_in_quotes(*names.begin()) + " is not a whole number", cure);
+  } else if (error && !value->is_int64()) {
+    refuse(key_in_quotes(*names.begin()) + " is not a whole number", cure);
+  } else {
+    refuse_value(key_in_quotes(*names.begin()) + " is out of range", cure);
+  }
   return otherwise;
 }
 
 Duration ObjectReader::duration(Names names, Duration otherwise, Duration least) {
   const auto* value = find(names);
   if (value == nullptr) return otherwise;
+  if (source_ == Source::consul_file && is_negative_duration(*value)) {
+    skip(*names.begin(), "is negative, so the default is used");
+    return otherwise;
+  }
   std::optional<Duration> read;
-  if (const auto* text = value->if_string()) read = parse_duration({text->data(), text->size()});
-  const bool is_for_consul = source_ == Source::consul || source_ == Source::consul_file;
+  if (const auto* text = value->if_string()) read = base::parse_duration({text->data(), text->size()});
   // In a file, a small number was meant as seconds.
-  if (is_for_consul && value->is_int64() && value->get_int64() >= (source_ == Source::consul ? 0 : least.count()))
+  if (is_for_consul(source_) && value->is_int64() &&
+      value->get_int64() >= (source_ == Source::consul ? 0 : least.count()))
     read = Duration(value->get_int64());
   const std::string name = key_in_quotes(*names.begin());
   if (!read) {
     refuse(name + " is not a duration", "write it with its unit, such as \"10s\" or \"1m30s\"");
     return otherwise;
   }
+  if (*read > kLongestGiven && source_ == Source::consul_file) {
+    skip(*names.begin(), "is lowered to the maximum of one year");
+    return kLongestGiven;
+  }
   if (*read > kLongestGiven) {
     refuse(name + " is longer than a year", "choose a shorter time");
     return otherwise;
   }
   if (*read >= least) return *read;
-  if (is_for_consul && *read == Duration::zero()) return otherwise;
-  if (is_for_consul) {
-    skip(*names.begin(), "is raised from " + duration_text(*read) + " to the minimum of " + duration_text(least));
+  if (is_for_consul(source_) && *read == Duration::zero()) return otherwise;
+  if (is_for_consul(source_)) {
+    skip(*names.begin(),
+         "is raised from " + base::duration_text(*read) + " to the minimum of " + base::duration_text(least));
     return least;
   }
-  refuse(name + " is " + duration_text(*read), "use " + duration_text(least) + " or more");
+  refuse(name + " is " + base::duration_text(*read), "use " + base::duration_text(least) + " or more");
   return otherwise;
 }
 
@@ -264,14 +295,20 @@ SkippedKeys ObjectReader::skipped() const {
 }
 
 void ObjectReader::refuse(std::string cause, std::string cure) {
-  if (!fault_) fault_ = Error{Errc::invalid_argument, std::move(cause), std::move(cure)};
+  if (!error_) error_ = Error{Errc::invalid_argument, std::move(cause), std::move(cure)};
 }
 
-std::optional<Error> ObjectReader::fault() const {
-  if (fault_) return fault_;
+void ObjectReader::refuse_value(std::string cause, std::string cure) {
+  std::optional<Error>& first = source_ == Source::consul_file ? unusable_ : error_;
+  if (!first) first = Error{Errc::invalid_argument, std::move(cause), std::move(cure)};
+}
+
+std::optional<Error> ObjectReader::error() const {
+  if (error_) return error_;
+  if (unusable_) return unusable_;
   const auto unknown = std::ranges::find(entries_, false, &Entry::used);
   if (unknown == entries_.end() || (source_ == Source::consul && !last_)) return last_;
-  const std::string_view near = closest(unknown->key, known_);
+  const std::string_view near = base::closest(unknown->key, known_);
   return Error{
       Errc::invalid_argument, "there is no key " + key_in_quotes(unknown->key),
       near.empty() ? "the keys are " + base::in_words(known_) : "did you mean \"" + std::string(near) + "\"?"};

@@ -1,10 +1,10 @@
 // Reads a JSON object that people or foreign programs wrote: each key in any spelling, each value in the form that
-// it must have. Remembers the first fault.
+// it must have. Remembers the first error.
 //
 //   ObjectReader from(object, source);
 //   std::string name = from.text({"name"});
 //   Duration interval = from.duration({"interval"}, 10s, 1s);
-//   if (auto fault = from.fault()) return Failure(*fault);
+//   if (auto error = from.error()) return Failure(*error);
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -55,6 +55,11 @@ class ObjectReader {
   // "10s". What is written for Consul may also have nanoseconds, and zero for none, and is raised to `least`.
   Duration duration(Names names, Duration otherwise, Duration least);
 
+  // Consul has no limits for the parts of a definition, so in its files only the size of the whole counts.
+  bool refuses_size(std::size_t size, std::size_t most) const {
+    return size > most && source_ != Source::consul_file;
+  }
+
   void skip(std::string_view name, std::string why = "has no effect in hearsay") {
     skipped_.push_back({std::string(name), std::move(why)});
   }
@@ -63,14 +68,17 @@ class ObjectReader {
   // Those, and the keys that nobody asked for. REQUIRES: all keys were asked for.
   SkippedKeys skipped() const;
 
-  // Notes a fault, unless there is one.
+  // Notes an error, unless there is one.
   void refuse(std::string cause, std::string cure);
   // The same, but an unknown key explains more.
   void refuse_last(std::string cause, std::string cure) {
     last_ = {Errc::invalid_argument, std::move(cause), std::move(cure)};
   }
-  // The first fault; without any, the first key that nobody asked for. REQUIRES: all keys were asked for.
-  std::optional<Error> fault() const;
+  // The same, for a value with which Consul starts. In Consul's files, take_unusable() withdraws this error.
+  void refuse_value(std::string cause, std::string cure);
+  std::optional<Error> take_unusable() { return std::exchange(unusable_, std::nullopt); }
+  // The first error; without any, the first key that nobody asked for. REQUIRES: all keys were asked for.
+  std::optional<Error> error() const;
 
  private:
   struct Entry {
@@ -88,7 +96,8 @@ class ObjectReader {
   std::vector<Entry> entries_;
   std::vector<std::string_view> known_;
   SkippedKeys skipped_;
-  std::optional<Error> fault_;
+  std::optional<Error> error_;
+  std::optional<Error> unusable_;
   std::optional<Error> last_;
 };
 

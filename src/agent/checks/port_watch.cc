@@ -133,19 +133,19 @@ struct PortWatch::Impl : std::enable_shared_from_this<PortWatch::Impl> {
   }
 
   void all_are_stale() {
-    for (const auto& [id, one] : watched) stale.insert(id);
+    for (const auto& [id, watch] : watched) stale.insert(id);
   }
 
-  std::optional<Listening> judge(const Watched& one) const {
-    return has_sockets ? judge_listening(one.address, one.port, network) : std::nullopt;
+  std::optional<Listening> judge(const Watched& watch) const {
+    return has_sockets ? judge_listening(watch.address, watch.port, network) : std::nullopt;
   }
 
   void report_state() {
     for (const std::string& id : std::exchange(stale, {})) {
-      const auto one = watched.find(id);
-      if (one == watched.end()) continue;
-      const auto found = judge(one->second);
-      if (found && std::exchange(one->second.found, found) != found) changed(id, *found);
+      const auto entry = watched.find(id);
+      if (entry == watched.end()) continue;
+      const auto found = judge(entry->second);
+      if (found && std::exchange(entry->second.found, found) != found) changed(id, *found);
     }
   }
 
@@ -179,8 +179,8 @@ void PortWatch::set_member(const Address& advertised) {
 }
 
 std::optional<Listening> PortWatch::watch(const std::string& id, const std::string& address, std::uint16_t port) {
-  if (const auto one = impl_->watched.find(id); one != impl_->watched.end()) {
-    if (one->second.address == address && one->second.port == port) return one->second.found;
+  if (const auto entry = impl_->watched.find(id); entry != impl_->watched.end()) {
+    if (entry->second.address == address && entry->second.port == port) return entry->second.found;
     forget(id);
   }
   if (port == 0) return std::nullopt;
@@ -192,13 +192,13 @@ std::optional<Listening> PortWatch::watch(const std::string& id, const std::stri
     ids.insert(id);
     impl_->resolve();
   }
-  Impl::Watched& one = impl_->watched[id] = {address, port};
-  return one.found = impl_->judge(one);
+  Impl::Watched& watch = impl_->watched[id] = {address, port};
+  return watch.found = impl_->judge(watch);
 }
 
 void PortWatch::forget(const std::string& id) {
-  const auto one = impl_->watched.extract(id);
-  if (!one) return;
+  const auto entry = impl_->watched.extract(id);
+  if (!entry) return;
   // True: it was the last one.
   const auto leave = [&](auto& index, const auto& key) {
     const auto ids = index.find(key);
@@ -206,10 +206,10 @@ void PortWatch::forget(const std::string& id) {
     index.erase(ids);
     return true;
   };
-  leave(impl_->by_port, one.mapped().port);
-  if (!leave(impl_->by_name, one.mapped().address)) return;
-  impl_->network.names.erase(one.mapped().address);
-  impl_->unresolved.erase(one.mapped().address);
+  leave(impl_->by_port, entry.mapped().port);
+  if (!leave(impl_->by_name, entry.mapped().address)) return;
+  impl_->network.names.erase(entry.mapped().address);
+  impl_->unresolved.erase(entry.mapped().address);
 }
 
 }  // namespace hearsay::agent

@@ -12,6 +12,7 @@
 #include "agent/checks/h2ping_probe.h"
 #include "agent/checks/http_probe.h"
 #include "agent/checks/tcp_probe.h"
+#include "agent/checks/udp_probe.h"
 #include "agent/config/secrets.h"
 #include "base/check.h"
 #include "runtime/disk/json.h"
@@ -40,6 +41,8 @@ std::unique_ptr<Attempt> make_attempt(asio::io_context& loop, const CheckDefinit
       return make_http_attempt(loop, check);
     case Kind::tcp:
       return make_tcp_attempt(loop, check);
+    case Kind::udp:
+      return make_udp_attempt(loop, check);
     case Kind::command:
       return make_command_attempt(loop, check);
     case Kind::grpc:
@@ -49,6 +52,7 @@ std::unique_ptr<Attempt> make_attempt(asio::io_context& loop, const CheckDefinit
     case Kind::none:
     case Kind::ttl:
     case Kind::alias:
+    case Kind::member_alias:
       break;
   }
   return nullptr;

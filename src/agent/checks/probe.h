@@ -15,7 +15,7 @@ struct Probed {
 };
 
 // `done` is called once, later, on the loop's thread, within the check's timeout and a second. The returned
-// function ends the probe without a call. REQUIRES: check.runs()
+// function ends the probe without a call. REQUIRES: check.runs(), and it is no alias.
 std::function<void()> probe(boost::asio::io_context& loop, const CheckDefinition& check,
                             std::function<void(Probed)> done);
 

@@ -51,7 +51,7 @@ class RecordingCluster final : public Cluster {
   const T* last() const {
     const T* found = nullptr;
     for (const std::any& command : asked) {
-      if (const T* one = std::any_cast<T>(&command)) found = one;
+      if (const T* typed = std::any_cast<T>(&command)) found = typed;
     }
     return found;
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <cerrno>
 #include <chrono>
@@ -130,6 +131,78 @@ const boost::json::object* unread_entry_of(const CheckDefinition& check, const S
   return is_placeholder(check) && entry != saved.unread.end() ? &entry->second : nullptr;
 }
 
+// Earlier releases drop a whole service if they do not know the kind of one check. So such a check is saved under
+// this top-level key, by its id. In its usual place is a ttl check, which they show as critical.
+constexpr const char* kNewerChecksKey = "newer_checks";
+// They drop that key when they save, but keep notes. So the notes of the ttl check have the definition, too.
+constexpr std::string_view kStandInNotes = "this check needs a later version of hearsay: ";
+constexpr std::size_t kOldNotesBytesMax = 4096;  // what they accept
+
+std::string make_stand_in_notes(boost::json::object check) {
+  // Notes are published, and a header or a body may have a password. The newer kinds use neither.
+  for (const char* key : {"id", "service_id", "header", "body"}) check.erase(key);
+  const auto notes = [&] { return std::string(kStandInNotes) + boost::json::serialize(check); };
+  if (notes().size() > kOldNotesBytesMax) check.erase("notes");
+  return notes().size() <= kOldNotesBytesMax ? notes() : "a downgrade has lost this check, so register it again";
+}
+
+std::optional<boost::json::object> read_stand_in_notes(const boost::json::object& check) {
+  const auto* notes = check.if_contains("notes");
+  if (notes == nullptr || !notes->is_string()) return std::nullopt;
+  const std::string_view text(notes->get_string());
+  if (!text.starts_with(kStandInNotes)) return std::nullopt;
+  const auto parsed = disk::parse_json(text.substr(kStandInNotes.size()));
+  if (!parsed || !parsed->is_object()) return std::nullopt;
+  boost::json::object real = parsed->get_object();
+  for (const char* key : {"id", "service_id"}) {
+    real.erase(key);
+    if (check.contains(key)) real[key] = check.at(key);
+  }
+  return real;
+}
+
+template <class Visit>
+void for_each_saved_check(boost::json::object& all, const Visit& visit) {
+  const auto visit_checks_of = [&](boost::json::object& owner) {
+    auto* checks = owner.if_contains("checks");
+    if (checks == nullptr || !checks->is_array()) return;
+    for (auto& check : checks->get_array()) {
+      const auto* id = check.is_object() ? check.get_object().if_contains("id") : nullptr;
+      if (id != nullptr && id->is_string())
+        visit(std::string(std::string_view(id->get_string())), check.get_object());
+    }
+  };
+  visit_checks_of(all);
+  for (auto& service : all.at("services").get_array()) {
+    if (service.is_object()) visit_checks_of(service.get_object());
+  }
+}
+
+void set_newer_checks_aside(boost::json::object& all) {
+  static constexpr const char* kNewerKeys[] = {"udp", "alias_node", "h2ping", "tcp_use_tls"};
+  boost::json::object newer;
+  for_each_saved_check(all, [&](const std::string& id, boost::json::object& check) {
+    const bool is_newer = std::ranges::any_of(kNewerKeys, [&](const char* key) { return check.contains(key); });
+    if (!is_newer && !read_stand_in_notes(check)) return;  // a client's notes must not become a definition
+    boost::json::object stand_in{{"id", id}, {"ttl", "1s"}, {"notes", make_stand_in_notes(check)}};
+    if (const auto* service = check.if_contains("service_id")) stand_in["service_id"] = *service;
+    newer[id] = std::exchange(check, std::move(stand_in));
+  });
+  if (!newer.empty()) all[kNewerChecksKey] = std::move(newer);
+}
+
+void put_newer_checks_back(boost::json::object& all) {
+  const auto* newer = all.if_contains(kNewerChecksKey);
+  for_each_saved_check(all, [&](const std::string& id, boost::json::object& check) {
+    const auto* real = newer != nullptr && newer->is_object() ? newer->get_object().if_contains(id) : nullptr;
+    if (real != nullptr && real->is_object()) {
+      check = real->get_object();
+    } else if (auto noted = read_stand_in_notes(check)) {
+      check = *std::move(noted);
+    }
+  });
+}
+
 // The whole file: with many services it is longer than those that people write.
 Result<std::string> read_saved(const std::string& path) {
   auto text = disk::read_file(path);
@@ -186,14 +259,15 @@ std::string encode_services(const SavedServices& saved) {
   if (!listeners.empty()) all["listeners"] = std::move(listeners);
   if (!saved.boot.empty()) all["boot"] = saved.boot;
   if (!tag_overrides.empty()) all["enable_tag_override"] = std::move(tag_overrides);
+  set_newer_checks_aside(all);
   return disk::pretty(all) + "\n";
 }
 
-Result<SavedServices> decode_services(std::string_view text, std::vector<std::string>& faults) {
-  const auto parsed = disk::parse_json(text);
+Result<SavedServices> decode_services(std::string_view text, std::vector<std::string>& errors) {
+  auto parsed = disk::parse_json(text);
   if (!parsed) return Failure(parsed.error());
   const auto damaged = [](const char* how) { return fail(Errc::invalid_argument, how); };
-  const auto* all = parsed->if_object();
+  auto* all = parsed->if_object();
   if (all == nullptr) return damaged("it is not a JSON object");
   const auto* version = all->if_contains("version");
   if (version == nullptr || *version != kServicesFormat) return damaged("its version is unknown");
@@ -205,11 +279,12 @@ Result<SavedServices> decode_services(std::string_view text, std::vector<std::st
       maintenance == nullptr || !maintenance->is_object() || reports == nullptr || !reports->is_object()) {
     return damaged("a part of it is missing");
   }
+  put_newer_checks_back(*all);
   SavedServices saved;
   const auto take = [&](const boost::json::value& entry, auto* add) {
     const boost::json::object none;
     if (const auto added = add(entry.is_object() ? entry.get_object() : none, saved); !added)
-      faults.push_back(describe(added.error()));
+      errors.push_back(describe(added.error()));
   };
   for (const auto& entry : services->get_array()) take(entry, add_saved_service);
   for (const auto& entry : checks->get_array()) take(entry, add_saved_check);
@@ -239,18 +314,18 @@ SavedServices ServicesFile::load() {
   const auto text = read_saved(path_);
   if (!text) {
     keeps_file_ = true;
-    const std::string fault =
+    const std::string cause =
         text.error().cause + "; " + cure_for_unreadable(path_, text.error()) + ", and restart the agent";
     log_.error(
         "the registered services are not restored, and new ones are not saved, so that the file stays as it "
         "is: " +
-        fault);
+        cause);
     const std::lock_guard lock(mutex_);
-    fault_ = fault;
+    error_ = cause;
     return {};
   }
-  std::vector<std::string> faults;
-  auto saved = decode_services(*text, faults);
+  std::vector<std::string> errors;
+  auto saved = decode_services(*text, errors);
   if (!saved) {
     const std::string aside = path_ + ".damaged";
     const bool moved = std::rename(path_.c_str(), aside.c_str()) == 0;
@@ -258,14 +333,14 @@ SavedServices ServicesFile::load() {
                (moved ? "; it is now " + aside : ""));
     return {};
   }
-  for (const std::string& fault : faults) log_.warning("not registered again: " + fault);
+  for (const std::string& reason : errors) log_.warning("not registered again: " + reason);
   latest_ = *text;
   return *std::move(saved);
 }
 
-std::string ServicesFile::fault() const {
+std::string ServicesFile::error() const {
   const std::lock_guard lock(mutex_);
-  return fault_;
+  return error_;
 }
 
 void ServicesFile::save(SavedServices services) {
@@ -295,21 +370,21 @@ void ServicesFile::run() {
     }
     const std::optional<SavedServices> services = std::exchange(waiting_, std::nullopt);
     const bool last = ending_;
-    std::string fault = fault_;
+    std::string error = error_;
     lock.unlock();
     if (services) {
       if (std::string encoded = encode_services(*services); encoded != latest_) text = latest_ = std::move(encoded);
     }
     if (text) {
       const auto written = disk::replace_file(path_, *text, "--data-dir");
-      if (!written && fault.empty())
+      if (!written && error.empty())
         log_.error("the registered services are not saved: " + describe(written.error()));
-      if (written && !fault.empty()) log_.info("the registered services are saved again");
-      fault = written ? "" : describe(written.error());
+      if (written && !error.empty()) log_.info("the registered services are saved again");
+      error = written ? "" : describe(written.error());
       if (written) text.reset();
     }
     lock.lock();
-    fault_ = std::move(fault);
+    error_ = std::move(error);
     if (last) return;
   }
 }

@@ -54,9 +54,9 @@ struct SavedServices {
 };
 
 std::string encode_services(const SavedServices& services);
-// Leaves out only entries without a valid name, and adds the reasons to `faults`. Errors: invalid_argument, if
+// Leaves out only entries without a valid name, and adds the reasons to `errors`. Errors: invalid_argument, if
 // the text as a whole is damaged.
-Result<SavedServices> decode_services(std::string_view text, std::vector<std::string>& faults);
+Result<SavedServices> decode_services(std::string_view text, std::vector<std::string>& errors);
 
 // Encodes and writes in its own thread, because a disk may take seconds. Only the latest text is written. If that
 // fails, it is tried again every 10 s, and at the end.
@@ -74,7 +74,7 @@ class ServicesFile {
   // Does nothing if this is what the file has.
   void save(SavedServices services);
   // Why the latest services are not saved, with the cure; empty: they are, or nobody has tried yet.
-  std::string fault() const;
+  std::string error() const;
 
  private:
   void run();
@@ -84,7 +84,7 @@ class ServicesFile {
   std::string latest_ = encode_services({});  // after load(), only the thread uses it
   bool keeps_file_ = false;
   mutable std::mutex mutex_;
-  std::string fault_;
+  std::string error_;
   std::condition_variable wake_;
   std::optional<SavedServices> waiting_;
   bool ending_ = false;

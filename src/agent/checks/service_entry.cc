@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "agent/checks/consul_names.h"
 #include "agent/checks/saved_services.h"
 
 namespace hearsay::agent {
@@ -18,12 +19,9 @@ void complete_service(ServiceDefinition& service) {
   if (instance.id.empty()) instance.id = instance.service;
   clear_if_unspecified(instance.address);
   for (auto& [tag, place] : instance.tagged_addresses) clear_if_unspecified(place.address);
-  const std::string base = "service:" + instance.id;
-  std::size_t number = 0;
+  fill_check_ids(service);
   for (CheckDefinition& check : service.checks) {
-    ++number;
-    if (check.id.empty()) check.id = service.checks.size() == 1 ? base : base + ":" + std::to_string(number);
-    if (check.name.empty()) check.name = "Service '" + instance.service + "' check";
+    if (check.name.empty()) check.name = "Service '" + consul_name_of(instance) + "' check";
   }
 }
 
@@ -48,8 +46,11 @@ bool put_service(ServiceEntry& entry, const Registration& given, double spread, 
   const ServiceDefinition& service = given.service;
   bool changed = entry.definition != service || entry.configured != given.configured;
   std::set<std::string_view> ids;
+  for (const auto& [id, check] : entry.checks) {
+    if (check.configured) ids.insert(id);
+  }
   for (const CheckDefinition& check : service.checks) {
-    ids.insert(check.id);
+    if (!ids.insert(check.id).second) continue;
     if (put_check(entry, check, false, given.others != OtherChecks::keep_added, spread, now)) changed = true;
   }
   for (auto check = entry.checks.begin(); check != entry.checks.end();) {
@@ -73,7 +74,7 @@ bool put_service(ServiceEntry& entry, const Registration& given, double spread, 
   }
   const auto error =
       fault_of(ServiceInstance{.service = service.instance.service, .address = service.instance.address});
-  entry.address_fault = error ? describe(*error) : "";
+  entry.address_error = error ? describe(*error) : "";
   entry.configured = given.configured;
   entry.definition = service;
   return changed;
@@ -99,8 +100,11 @@ std::string complete(ServiceChange& change) {
 bool ServiceEntry::apply(const ServiceChange& change, double spread, Time now) {
   if (const auto* registration = std::get_if<Registration>(&change))
     return put_service(*this, *registration, spread, now);
-  if (const auto* added = std::get_if<AddedCheck>(&change))
-    return put_check(*this, added->check, true, true, spread, now);
+  if (const auto* added = std::get_if<AddedCheck>(&change)) {
+    const bool changed = put_check(*this, added->check, true, true, spread, now);
+    checks.at(added->check.id).configured = added->configured;
+    return changed;
+  }
   const std::string& reason = std::get<Maintenance>(change).reason;
   return std::exchange(maintenance, reason) != reason;
 }
@@ -114,9 +118,9 @@ std::vector<CheckStatus> ServiceEntry::statuses() const {
                             *maintenance));
     all.back().definition.notes = *maintenance;
   }
-  if (!address_fault.empty()) {
-    all.push_back(own_check("_address:" + id(), "Address", "address", address_fault));
-    all.back().definition.notes = address_fault;
+  if (!address_error.empty()) {
+    all.push_back(own_check("_address:" + id(), "Address", "address", address_error));
+    all.back().definition.notes = address_error;
   }
   if (is_deserted) {
     const std::uint16_t port = definition.instance.port;
@@ -140,7 +144,7 @@ LocalInstance ServiceEntry::local() const {
 }
 
 bool ServiceEntry::is_awaited() const {
-  return std::ranges::any_of(checks, [](const auto& one) { return one.second.state.is_awaited(); });
+  return std::ranges::any_of(checks, [](const auto& check) { return check.second.state.is_awaited(); });
 }
 
 std::string ServiceEntry::title() const {

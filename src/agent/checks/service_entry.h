@@ -31,6 +31,7 @@ struct Registration {
 struct AddedCheck {
   std::string service;  // empty: the whole member
   CheckDefinition check;
+  bool configured = false;
 };
 struct Maintenance {
   std::string service;  // empty: the whole member
@@ -44,9 +45,10 @@ std::string complete(ServiceChange& change);
 struct ServiceEntry {
   struct Check {
     RunningCheck state;
-    bool was_added = false;  // by itself, so it is not a part of `definition`
-    std::uint64_t run = 0;   // 0: it does not run
-    Time saved_until{};      // the report in the file is valid until then
+    bool was_added = false;   // by itself, so it is not a part of `definition`
+    std::uint64_t run = 0;    // 0: it does not run
+    Time saved_until{};       // the report in the file is valid until then
+    bool configured = false;  // added by a file, so no registration changes it
   };
 
   const std::string& id() const { return definition.instance.id; }  // empty: the whole member
@@ -64,7 +66,7 @@ struct ServiceEntry {
   ServiceDefinition definition;
   bool configured = false;
   std::optional<std::string> maintenance;
-  std::string address_fault;            // why no client can reach its address; empty: it is valid
+  std::string address_error;            // why no client can reach its address; empty: it is valid
   std::map<std::string, Check> checks;  // by id
   std::optional<Listening> listening;   // none: not known yet
   bool had_listener = false;            // on its present port, also before a restart of the agent

@@ -4,8 +4,11 @@
 #include <chrono>
 #include <string_view>
 
-#include "agent/text.h"
+#include "agent/checks/consul_names.h"
+#include "api/text.h"
+#include "base/duration_text.h"
 #include "base/listed.h"
+#include "base/words.h"
 
 namespace hearsay::agent {
 namespace {
@@ -18,10 +21,8 @@ constexpr Duration kFirstResultsWithin = std::chrono::seconds(1);
 // Members reject an instance with an invalid address, and an empty one would send clients to this machine. This
 // name never resolves (RFC 6761).
 constexpr std::string_view kInvalidAddress = "address.invalid";
-constexpr std::string_view kReservedIds[] = {kMemberMaintenanceId, kInstanceMaintenanceId, kProcessCheckId,
-                                             kMachineCheckId, "serfHealth"};
 
-std::string quoted_id(std::string_view id) { return "\"" + printable(id) + "\""; }
+std::string quoted_id(std::string_view id) { return "\"" + api::printable(id) + "\""; }
 
 // `all` has the ids that there are.
 template <class ById>
@@ -33,7 +34,7 @@ Error unknown_id(const std::string& what, std::string_view id, const ById& all, 
   for (const auto& entry : all) {
     if (!entry.first.empty()) ids.push_back(entry.first);
   }
-  const std::string_view near = closest(id, ids);
+  const std::string_view near = base::closest(id, ids);
   error.cure = ids.empty() ? "this member has none: register it first" : "this member has " + base::listed(ids);
   if (!near.empty()) error.cure = "did you mean " + quoted_id(near) + "?";
   return error;
@@ -46,6 +47,11 @@ Error is_configured(std::string_view id) {
 
 Error is_configured_check(std::string_view id) {
   return {Errc::wrong_state, "the check " + quoted_id(id) + " is in service_files", "change it there, and reload"};
+}
+
+// Whether the configuration defines this check as a part of the service.
+bool is_defined_with(const ServiceEntry& entry, const std::string& check) {
+  return entry.configured && std::ranges::count(entry.definition.checks, check, &CheckDefinition::id) != 0;
 }
 
 // A program has its pipes.
@@ -68,6 +74,15 @@ ServiceInstance made_to_fit(ServiceInstance instance) {
   return instance;
 }
 
+Error takes_no_reports(const std::string& id, const CheckDefinition& check) {
+  const std::string subject = "the check " + quoted_id(id);
+  if (check.kind == CheckKind::none)
+    return {Errc::wrong_state, subject + " cannot run", "`hearsay service list` shows the reason"};
+  return {Errc::wrong_state,
+          subject + " is of the kind " + name_of(check.kind) + ": the agent finds its health itself",
+          "report the health of checks with a ttl"};
+}
+
 }  // namespace
 
 ServiceTable::ServiceTable(std::uint64_t seed, std::size_t descriptors)
@@ -78,10 +93,13 @@ ServiceTable::ServiceTable(std::uint64_t seed, std::size_t descriptors)
 // ---- changes ----
 
 void ServiceTable::configure(const std::vector<ServiceDefinition>& services, Now now,
-                             const std::vector<CheckDefinition>& member_checks) {
-  // The member's old checks go first and its new ones come last, so that an id can move to or from a service.
-  for (const std::string& id : std::exchange(configured_member_checks_, {})) {
-    if (std::ranges::count(member_checks, id, &CheckDefinition::id) == 0) (void)remove_check(id);
+                             const SeparateChecks& checks) {
+  // Old separate checks go first and new ones come last, so that an id can move to or from a service.
+  for (const auto& old : std::exchange(configured_checks_, {})) {
+    const auto is_same = [&](const auto& next) {
+      return next.first == old.second.service && next.second.id == old.first;
+    };
+    if (std::ranges::none_of(checks, is_same)) (void)remove_check(old.first);
   }
   std::set<std::string> wanted;
   for (const ServiceDefinition& service : services) {
@@ -96,13 +114,31 @@ void ServiceTable::configure(const std::vector<ServiceDefinition>& services, Now
     if (const auto added = apply_quietly(Registration{service, OtherChecks::keep_added, true}, now); !added)
       lines_.push_back({LogLevel::error, "not registered: " + describe(added.error())});
   }
-  for (const CheckDefinition& check : member_checks) {
-    if (const auto added = apply(AddedCheck{"", check}, now)) {
-      configured_member_checks_.insert(check.id);
-    } else {
+  for (const auto& [service, check] : checks) {
+    if (const auto added = add_configured_check({.service = service, .check = check, .configured = true}, now);
+        !added)
       lines_.push_back({LogLevel::error, "not registered: " + describe(added.error())});
-    }
   }
+}
+
+Result<void> ServiceTable::add_configured_check(AddedCheck added, Now now) {
+  if (added.check.name.empty()) added.check.name = added.check.id;
+  if (auto error = refusal_of(added.check, added.service)) return Failure(*std::move(error));
+  if (find(added.service) != nullptr) {
+    if (auto applied = apply_quietly(added, now); !applied) return applied;
+  }
+  configured_checks_.emplace(added.check.id, added);
+  return {};
+}
+
+bool ServiceTable::apply_to(ServiceEntry& entry, const ServiceChange& change, double spread, Time now) const {
+  const bool is_new = std::holds_alternative<Registration>(change) && entry.id().empty();
+  const bool has_changed = entry.apply(change, spread, now);
+  if (!is_new) return has_changed;
+  for (const auto& [id, added] : configured_checks_) {
+    if (added.service == entry.id()) entry.apply(added, spread, now);
+  }
+  return true;
 }
 
 void ServiceTable::set_critical_machine_checks(std::vector<std::string> names) {
@@ -113,10 +149,12 @@ void ServiceTable::set_critical_machine_checks(std::vector<std::string> names) {
 std::optional<Error> ServiceTable::refusal_of(const CheckDefinition& check, const std::string& service) const {
   const std::string_view id = check.id;
   if (id.empty()) return Error{Errc::invalid_argument, "the check has no id", "give it an id or a name"};
-  if (std::ranges::any_of(kReservedIds, [&](std::string_view own) { return id.starts_with(own); })) {
+  if (is_reserved_check_id(id)) {
     return Error{Errc::invalid_argument, "the agent itself uses ids like " + quoted_id(id), "choose another id"};
   }
-  if (configured_member_checks_.contains(check.id)) return is_configured_check(id);
+  const auto configured = configured_checks_.find(check.id);
+  if (configured != configured_checks_.end() && configured->second.service != service)
+    return is_configured_check(id);
   const auto other = owners_.find(check.id);
   if (other == owners_.end()) {
     if (owners_.size() < kAllChecksMax) return std::nullopt;
@@ -135,7 +173,8 @@ std::optional<Error> ServiceTable::refusal_of(const ServiceChange& change, const
     if (before == nullptr) return unknown_id("service", id, entries_, hides_ids);
     const auto* added = std::get_if<AddedCheck>(&change);
     if (added == nullptr) return std::nullopt;
-    return before->configured ? is_configured(id) : refusal_of(added->check, id);
+    if (configured_checks_.contains(added->check.id)) return is_configured_check(added->check.id);
+    return is_defined_with(*before, added->check.id) ? is_configured(id) : refusal_of(added->check, id);
   }
   // Without a caller who would get the error, an invalid address makes the instance critical instead.
   ServiceInstance checked = registration->service.instance;
@@ -160,7 +199,7 @@ Result<ServiceInstance> ServiceTable::preview(ServiceChange change, Now now) con
   if (auto error = refusal_of(change, id)) return Failure(*std::move(error));
   const ServiceEntry* before = find(id);
   ServiceEntry entry = before == nullptr ? ServiceEntry{} : *before;
-  entry.apply(change, 0, now.steady);
+  apply_to(entry, change, 0, now.steady);
   if (std::holds_alternative<Maintenance>(change)) return made_to_fit(published(entry));
   return published(entry);
 }
@@ -174,13 +213,16 @@ Result<void> ServiceTable::apply(ServiceChange change, Now now) {
   if (!is_new && !entry.configured && registration != nullptr && registration->configured) log_replaced(entry);
   const double spread = static_cast<double>(random_()) / static_cast<double>(std::minstd_rand::max());
   for (const auto& [check_id, check] : entry.checks) unindex(entry, check);
-  const bool has_changed = entry.apply(change, spread, now.steady);
+  const bool has_changed = apply_to(entry, change, spread, now.steady);
   for (const auto& [check_id, check] : entry.checks) index(entry, check);
   set_wait(entry, kNever);
   changed_.insert(id);
   unsaved_ = unsaved_ || has_changed;
-  if (registration != nullptr && has_changed && !entry.address_fault.empty())
-    log(Health::critical, entry.title() + ": critical: " + entry.address_fault);
+  if (registration != nullptr && has_changed && !entry.address_error.empty())
+    log(Health::critical, entry.title() + ": critical: " + entry.address_error);
+  if (const auto& instance = entry.definition.instance; is_new && consul_name_of(instance) != instance.service)
+    lines_.push_back({LogLevel::info, "outside Consul's API, " + quoted_id(consul_name_of(instance)) +
+                                          " is called " + instance.service});
   if (const auto* begun = std::get_if<Maintenance>(&change); begun != nullptr && has_changed) {
     const std::string why = begun->reason.empty() ? "" : ": " + begun->reason;
     lines_.push_back({LogLevel::info, entry.title() + ": in maintenance" + why});
@@ -224,15 +266,15 @@ std::optional<std::string> ServiceTable::owner_of(const std::string& check) cons
   if (const auto owner = owners_.find(check); owner != owners_.end()) return owner->second;
   if (check.starts_with(kInstanceMaintenanceId) || check.starts_with(kProcessCheckId))
     return check.substr(check.find(':') + 1);
-  if (std::ranges::any_of(kReservedIds, [&](std::string_view own) { return check.starts_with(own); })) return "";
+  if (is_reserved_check_id(check)) return "";
   return std::nullopt;
 }
 
 Result<void> ServiceTable::remove_check(const std::string& id) {
-  if (configured_member_checks_.contains(id)) return Failure(is_configured_check(id));
+  if (configured_checks_.contains(id)) return Failure(is_configured_check(id));
   if (const auto owner = owners_.find(id); owner != owners_.end()) {
     ServiceEntry& entry = entries_.at(owner->second);
-    if (entry.configured) return Failure(is_configured(entry.id()));
+    if (!entry.checks.at(id).configured && is_defined_with(entry, id)) return Failure(is_configured(entry.id()));
     unindex(entry, entry.checks.at(id));
     std::erase_if(entry.definition.checks, [&](const CheckDefinition& own) { return own.id == id; });
     entry.checks.erase(id);
@@ -264,21 +306,34 @@ Result<void> ServiceTable::end_maintenance(const std::string& id) {
   return {};
 }
 
-Result<void> ServiceTable::report(const std::string& id, Health health, std::string_view output, Now now) {
-  const auto owner = owners_.find(id);
-  if (owner == owners_.end()) return Failure(unknown_id("check", id, owners_, hides_ids));
-  const CheckDefinition& definition = entries_.at(owner->second).checks.at(id).state.definition();
-  if (definition.kind != CheckKind::ttl) {
-    return fail(Errc::wrong_state,
-                "the check " + quoted_id(id) + " is of the kind " + name_of(definition.kind) +
-                    ": the agent finds its health itself",
-                "report the health of checks with a ttl");
+const CheckDefinition& ServiceTable::definition_of(const std::string& check) const {
+  return entries_.at(owners_.at(check)).checks.at(check).state.definition();
+}
+
+std::vector<std::string> ServiceTable::renamed_ttl_checks(const std::string& id) const {
+  std::vector<std::string> found;
+  const std::string renamed = id + ":";
+  for (auto other = owners_.lower_bound(renamed); other != owners_.end() && other->first.starts_with(renamed);
+       ++other) {
+    const CheckDefinition& definition = definition_of(other->first);
+    if (definition.kind == CheckKind::ttl && definition.original_id == id) found.push_back(other->first);
   }
-  update(id, [&](Check& check) {
-    // A disk should not be written to with each report. At least half of the time to live survives a crash.
-    if (check.saved_until < later(now.steady, definition.ttl / 2)) renewed_ = true;
-    return check.state.on_result(health, output, now);
-  });
+  return found;
+}
+
+Result<void> ServiceTable::report(const std::string& id, Health health, std::string_view output, Now now) {
+  if (!owners_.contains(id)) return Failure(unknown_id("check", id, owners_, hides_ids));
+  // A program does not know that its check was renamed.
+  std::vector<std::string> reported = renamed_ttl_checks(id);
+  if (definition_of(id).kind == CheckKind::ttl) reported.insert(reported.begin(), id);
+  if (reported.empty()) return Failure(takes_no_reports(id, definition_of(id)));
+  for (const std::string& check_id : reported) {
+    update(check_id, [&](Check& check) {
+      // A disk should not be written to with each report. At least half of the time to live survives a crash.
+      if (check.saved_until < later(now.steady, check.state.definition().ttl / 2)) renewed_ = true;
+      return check.state.on_result(health, output, now);
+    });
+  }
   return {};
 }
 
@@ -338,8 +393,8 @@ void ServiceTable::on_listener(const std::string& id, Listening found, Now now) 
         entry.title() + (is_deserted ? ": critical: " + nobody_listens(entry.definition.instance.port) : better));
   }
   if (!found.listens || !before || before->listens) return;
-  for (const auto& one : entry.checks) {
-    update(one.first, [&](Check& check) {
+  for (const auto& named : entry.checks) {
+    update(named.first, [&](Check& check) {
       check.state.run_soon(now.steady);
       return false;
     });
@@ -375,7 +430,7 @@ std::vector<ServiceTable::Run> ServiceTable::on_time(Now now) {
     update(std::string(due_.begin()->second), [&](Check& check) {
       check.state.on_start(now.steady);
       check.run = ++numbers_;
-      started.push_back({check.run, check.state.definition()});
+      started.push_back({check.run, check.state.definition(), check.state.health()});
       return false;
     });
   }
@@ -394,7 +449,7 @@ void ServiceTable::on_timer(const std::string& id, Now now) {
     return update(id, [&](Check& check) { return check.state.maybe_expire(now); });
   lines_.push_back({LogLevel::warning, entry.title() + ": deregistered, because " + quoted_id(id) +
                                            " was critical for " +
-                                           duration_text(state.definition().deregister_after)});
+                                           base::duration_text(state.definition().deregister_after)});
   erase(std::string(entry.id()));
 }
 
@@ -409,8 +464,9 @@ void ServiceTable::follow_aliases(Now now) {
     return id;
   };
   const auto for_followers = [&](const std::string& id, const auto& visit) {
-    for (auto one = followers_.lower_bound({id, ""}); one != followers_.end() && one->first == id; ++one)
-      visit(owners_.at(one->second));
+    for (auto follower = followers_.lower_bound({id, ""}); follower != followers_.end() && follower->first == id;
+         ++follower)
+      visit(owners_.at(follower->second));
   };
   while (!ahead.empty()) {
     const std::string id = take_next();
@@ -425,7 +481,7 @@ void ServiceTable::follow_aliases(Now now) {
   for (auto& [id, health] : worst) {
     ahead.push_back(id);
     const ServiceEntry* entry = find(id);
-    if (entry == nullptr || entry->maintenance || entry->is_deserted || !entry->address_fault.empty()) {
+    if (entry == nullptr || entry->maintenance || entry->is_deserted || !entry->address_error.empty()) {
       health = Health::critical;
       continue;
     }
@@ -446,15 +502,15 @@ void ServiceTable::follow_aliases(Now now) {
   for (const auto& affected : worst) {
     const ServiceEntry* entry = find(affected.first);
     if (entry == nullptr) continue;
-    for (const auto& one : entry->checks) {
-      const RunningCheck& state = one.second.state;
+    for (const auto& named : entry->checks) {
+      const RunningCheck& state = named.second.state;
       if (state.definition().kind != CheckKind::alias) continue;
       const std::string& target = state.definition().target;
       const Health health = health_of_target(target);
       if (state.checked() && state.health() == health) continue;
       const std::string output = find(target) != nullptr ? find(target)->title() + " is " + name_of(health)
                                                          : "this agent has no service " + quoted_id(target);
-      update(one.first, [&](Check& check) { return check.state.on_result(health, output, now); });
+      update(named.first, [&](Check& check) { return check.state.on_result(health, output, now); });
     }
   }
 }
@@ -495,7 +551,7 @@ std::vector<CheckStatus> ServiceTable::checks_of(const ServiceEntry& entry) cons
 
 ServiceInstance ServiceTable::published(const ServiceEntry& entry) const {
   ServiceInstance instance = entry.definition.instance;
-  if (!entry.address_fault.empty()) instance.address = kInvalidAddress;
+  if (!entry.address_error.empty()) instance.address = kInvalidAddress;
   std::vector<CheckStatus> checks = checks_of(entry);
   instance.health = worst_of(checks);
   instance.listens = entry.listening && entry.listening->at_member;

@@ -27,6 +27,7 @@ class ServiceTable {
   struct Run {
     std::uint64_t number;  // for on_result
     CheckDefinition definition;
+    Health health = Health::critical;  // before this run
   };
   struct LogLine {
     LogLevel level;
@@ -37,8 +38,7 @@ class ServiceTable {
   ServiceTable(std::uint64_t seed, std::size_t descriptors);
 
   // As in LocalServices.
-  void configure(const std::vector<ServiceDefinition>& services, Now now,
-                 const std::vector<CheckDefinition>& member_checks = {});
+  void configure(const std::vector<ServiceDefinition>& services, Now now, const SeparateChecks& checks = {});
   void set_critical_machine_checks(std::vector<std::string> names);
   Result<void> remove(const std::string& id);
   Result<void> remove_check(const std::string& id);
@@ -49,8 +49,10 @@ class ServiceTable {
   std::vector<CheckStatus> machine_checks() const;
   // Null: there is none.
   const ServiceEntry* find(const std::string& id) const;
-  // As LocalServices::owner_of_check.
+  // The id of its instance; "" for a check of the member; none: there is no such check.
   std::optional<std::string> owner_of(const std::string& check) const;
+  // The checks with a ttl that had this id, and still get its reports.
+  std::vector<std::string> renamed_ttl_checks(const std::string& id) const;
 
   // What to_publish() would return after this change. Errors: those of apply().
   Result<ServiceInstance> preview(ServiceChange change, Now now) const;
@@ -86,11 +88,15 @@ class ServiceTable {
   bool hides_ids = false;  // see LocalServices::hide_ids
 
  private:
+  const CheckDefinition& definition_of(const std::string& check) const;
   using Check = ServiceEntry::Check;
   using Deadlines = std::set<std::pair<Time, std::string>>;
 
   std::optional<Error> refusal_of(const ServiceChange& change, const std::string& id) const;
   std::optional<Error> refusal_of(const CheckDefinition& check, const std::string& service) const;
+  Result<void> add_configured_check(AddedCheck added, Now now);
+  // ServiceEntry::apply. A new instance also gets the configured checks that name it.
+  bool apply_to(ServiceEntry& entry, const ServiceChange& change, double spread, Time now) const;
   Result<void> apply_quietly(ServiceChange change, Now now);
   void set_wait(ServiceEntry& entry, Time until);
   void erase(const std::string& id);
@@ -122,7 +128,7 @@ class ServiceTable {
   std::map<std::string, ServiceEntry> entries_;
   std::map<std::string, MachineCheck> machine_;
   std::vector<std::string> critical_machine_checks_;
-  std::set<std::string> configured_member_checks_;  // their ids; they are not saved, and no client changes them
+  std::map<std::string, AddedCheck> configured_checks_;  // by id; they are not saved, and no client changes them
   UnreadEntries unread_;
 
   // Indexes, with the ids of checks.

@@ -38,8 +38,7 @@ SavedServices ServiceTable::to_save(const std::string& boot, Now now) {
     if (entry.maintenance && !is_in_configuration && !is_drain) saved.maintenance[id] = *entry.maintenance;
     if (entry.had_listener) saved.listeners[id] = {entry.definition.instance.port, entry.is_deserted};
     for (auto& [check_id, check] : entry.checks) {
-      if (check.was_added && !configured_member_checks_.contains(check_id))
-        saved.checks.emplace_back(id, check.state.definition());
+      if (check.was_added && !check.configured) saved.checks.emplace_back(id, check.state.definition());
       if (auto report = report_to_save(check, now)) saved.reports[check_id] = *std::move(report);
     }
     if (entry.configured || id.empty()) continue;

@@ -320,14 +320,15 @@ TEST_F(ServiceTableTest, the_configuration_wins) {
   EXPECT_THAT(log(), ElementsAre("web on port 80" + replaced)) << "after a restart";
   EXPECT_EQ(table_.remove("web").error().code, Errc::wrong_state);
   EXPECT_EQ(table_.apply(Registration{service_with("web")}, now_).error().code, Errc::wrong_state);
-  EXPECT_EQ(table_.apply(AddedCheck{"web", check_with(CheckKind::ttl, "a")}, now_).error().code, Errc::wrong_state);
+  EXPECT_TRUE(table_.apply(AddedCheck{"web", check_with(CheckKind::ttl, "a")}, now_));
+  EXPECT_TRUE(table_.remove_check("a"));
   EXPECT_TRUE(table_.apply(Maintenance{"web", ""}, now_));
   table_.configure({service_with("db")}, now_);
   EXPECT_FALSE(table_.find("web"));
   EXPECT_TRUE(table_.find("db"));
 }
 
-TEST_F(ServiceTableTest, faults_change_nothing) {
+TEST_F(ServiceTableTest, errors_change_nothing) {
   add(service_with("web", {check_with(CheckKind::tcp)}));
   const auto code = [](const Result<void>& done) { return done ? "none" : name_of(done.error().code); };
   EXPECT_STREQ(code(table_.remove("x")), "not_found");
@@ -433,11 +434,11 @@ TEST_F(ServiceTableTest, it_goes_on_after_a_restart) {
   table_.report("service:db", Health::warning, "", now_);
   const SavedServices saved = table_.to_save("boot", now_);
 
-  std::vector<std::string> faults;
-  const auto read = decode_services(encode_services(saved), faults);
+  std::vector<std::string> errors;
+  const auto read = decode_services(encode_services(saved), errors);
   ASSERT_TRUE(read) << describe(read.error());
   EXPECT_EQ(*read, saved);
-  EXPECT_THAT(faults, IsEmpty());
+  EXPECT_THAT(errors, IsEmpty());
 
   ServiceTable next(2, 1000);
   now_.wall += 10s;  // the steady clock may begin anew
@@ -468,8 +469,8 @@ TEST_F(ServiceTableTest, a_restart_does_not_revive_a_silent_service) {
   EXPECT_TRUE(must_save()) << "the agent may crash";
   SavedServices saved = table_.to_save("boot", now_);
   for (const char* which : {"first", "second"}) {
-    std::vector<std::string> faults;
-    const auto read = decode_services(encode_services(saved), faults);
+    std::vector<std::string> errors;
+    const auto read = decode_services(encode_services(saved), errors);
     ASSERT_TRUE(read) << describe(read.error());
     ServiceTable next(2, 1000);
     next.restore(*read, "boot", now_);

@@ -3,7 +3,7 @@
 #include <optional>
 #include <utility>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "hearsay/address.h"
 #include "http/client_stream.h"
 
@@ -29,12 +29,12 @@ class TcpAttempt final : public Attempt {
   }
 
   Probed out_of_time() const override {
-    return because((stream_ ? stream_->silence() : "no answer") + " within " + duration_text(timeout_));
+    return because((stream_ ? stream_->silence() : "no answer") + " within " + base::duration_text(timeout_));
   }
 
  private:
   std::string text(const std::string& result) const { return "TCP connect " + target_ + ": " + result; }
-  Probed because(const std::string& fault) const { return {Health::critical, text(fault)}; }
+  Probed because(const std::string& error) const { return {Health::critical, text(error)}; }
 
   boost::asio::io_context& loop_;
   const std::string target_;

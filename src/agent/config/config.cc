@@ -23,7 +23,7 @@ std::string first_text(const Given& given) {
   return text != nullptr ? *text : list != nullptr && !list->empty() ? list->front() : "";
 }
 
-// A complaint about a handler may quote its program, and arguments that were written into the same text.
+// An error about a handler may quote its program, and arguments that were written into the same text.
 Secrets secrets_given(const Given& given) {
   Secrets secrets;
   const settings::Value value = settings::parse_written(first_text(given)).value_or(given.value);
@@ -45,7 +45,7 @@ void read_given(const settings::Settings& rows, const Given& given, Loaded& load
   }
   const settings::Setting* row = find_key(rows, given.key);
   if (row == nullptr)
-    return loaded.faults.push_back({given.where, given.key, "there is no such key", suggest_setting(given.key)});
+    return loaded.errors.push_back({given.where, given.key, "there is no such key", suggest_setting(given.key)});
   const bool is_repeated = std::exchange(loaded.config.places[given.key], given.where) == given.where;
   // `--join $A,$B` leaves a comma.
   const bool is_unset =
@@ -53,7 +53,7 @@ void read_given(const settings::Settings& rows, const Given& given, Loaded& load
   if (const auto wrong = row->read(given, loaded.warnings, is_repeated)) {
     const std::string cure = (is_unset ? std::string(kUnset) + " Else " : "") + wrong->cure;
     const Secrets secrets = secrets_given(given);
-    loaded.faults.push_back(
+    loaded.errors.push_back(
         {given.where, given.key, secrets.hide(wrong->cause), secrets.hide(cure), wrong->may_pass});
   } else if (is_unset && std::ranges::count(kOffIfEmpty, given.key) == 0) {
     loaded.warnings.push_back(given.where + " is empty; " + std::string(kUnset));
@@ -65,17 +65,17 @@ void read_given(const settings::Settings& rows, const Given& given, Loaded& load
 }
 
 // By the order of the files and their lines, then flags and defaults.
-void sort_faults(std::vector<Fault>& faults, const settings::Texts& files) {
-  std::ranges::stable_sort(faults, {}, [&files](const Fault& fault) {
+void sort_errors(std::vector<ConfigError>& errors, const settings::Texts& files) {
+  std::ranges::stable_sort(errors, {}, [&files](const ConfigError& error) {
     const auto file =
-        std::ranges::find_if(files, [&](const std::string& name) { return fault.where.starts_with(name + ":"); });
+        std::ranges::find_if(files, [&](const std::string& name) { return error.where.starts_with(name + ":"); });
     return std::pair(file - files.begin(),
-                     file == files.end() ? 0 : std::strtoull(fault.where.c_str() + file->size() + 1, nullptr, 10));
+                     file == files.end() ? 0 : std::strtoull(error.where.c_str() + file->size() + 1, nullptr, 10));
   });
 }
 
 Loaded load_written(Written written, const std::vector<Given>& flags) {
-  Loaded loaded{default_config(), std::move(written.faults), std::move(written.warnings), std::move(written.notes),
+  Loaded loaded{default_config(), std::move(written.errors), std::move(written.warnings), std::move(written.notes),
                 std::move(written.empty_files)};
   written.given.insert(written.given.end(), flags.begin(), flags.end());
   host::apply_profile(written.given, loaded.config);
@@ -87,7 +87,7 @@ Loaded load_written(Written written, const std::vector<Given>& flags) {
     if (const auto wrong = row.check()) loaded.refuse(std::string(row.key), wrong->cause, wrong->cure);
   }
   check_consistency(loaded);
-  sort_faults(loaded.faults, written.files);
+  sort_errors(loaded.errors, written.files);
   return loaded;
 }
 
@@ -98,15 +98,15 @@ Loaded load_over_serf(const std::vector<std::string>& serf_paths, Written ours, 
   const auto prepend = [](auto& to, const auto& from) { to.insert(to.begin(), from.begin(), from.end()); };
   prepend(ours.files, serf.written.files);
   prepend(ours.given, serf.written.given);
-  prepend(ours.faults, serf.written.faults);
+  prepend(ours.errors, serf.written.errors);
   prepend(ours.warnings, serf.not_taken_over);
   prepend(ours.warnings, serf.written.warnings);
   prepend(ours.notes, serf.written.notes);
   prepend(ours.empty_files, serf.written.empty_files);
   Loaded loaded = load_written(std::move(ours), flags);
-  for (Fault& fault : loaded.faults) {
-    const auto theirs = serf.serf_keys.find({fault.where, fault.key});
-    if (theirs != serf.serf_keys.end()) fault.key = theirs->second;
+  for (ConfigError& error : loaded.errors) {
+    const auto theirs = serf.serf_keys.find({error.where, error.key});
+    if (theirs != serf.serf_keys.end()) error.key = theirs->second;
   }
   loaded.not_taken_over = std::move(serf.not_taken_over);
   return loaded;
@@ -129,11 +129,11 @@ Origin origin_of(std::string_view place) {
 
 const char* name_of(LogFormat format) { return format == LogFormat::json ? "json" : "text"; }
 
-std::string describe(const Fault& fault) {
-  std::string out = fault.where;
-  if (!fault.key.empty() && origin_of(fault.where) == Origin::file) out += (out.empty() ? "" : ": ") + fault.key;
-  out += ": " + fault.cause;
-  if (!fault.cure.empty()) out += "; " + fault.cure;
+std::string describe(const ConfigError& error) {
+  std::string out = error.where;
+  if (!error.key.empty() && origin_of(error.where) == Origin::file) out += (out.empty() ? "" : ": ") + error.key;
+  out += ": " + error.cause;
+  if (!error.cure.empty()) out += "; " + error.cure;
   return out;
 }
 
@@ -152,7 +152,7 @@ Loaded load_config_text(std::string_view toml, std::string_view name, const std:
 
 void Loaded::refuse(const std::string& key, std::string cause, std::string cure) {
   const auto place = config.places.find(key);
-  faults.push_back({place == config.places.end() ? "" : place->second, key, std::move(cause), std::move(cure)});
+  errors.push_back({place == config.places.end() ? "" : place->second, key, std::move(cause), std::move(cure)});
 }
 
 }  // namespace hearsay::agent

@@ -1,5 +1,5 @@
 // Reads an agent's configuration from TOML files, the environment and the command line's flags. The result is an
-// AgentConfig and a list of all faults.
+// AgentConfig and a list of all errors.
 //
 // The profile gives the defaults. Serf's files (agent/serf/config), ours, the environment and flags override them,
 // in this order. Tags are merged with earlier ones, and peers to join are added to them. All keys are in one table
@@ -71,7 +71,7 @@ struct AgentConfig : host::MemberConfig {
   std::vector<ServiceDefinition> services;
   std::string service_files;
   std::vector<ServiceDefinition> services_of_files;
-  std::vector<CheckDefinition> member_checks_of_files;
+  SeparateChecks checks_of_files;
   std::vector<std::string> critical_machine_checks;
   std::optional<Address> dns;  // none: off
   std::string dns_domain = "hearsay";
@@ -98,14 +98,14 @@ struct AgentConfig : host::MemberConfig {
 // The peers that the node looks for again and again: the first ones of `join`, up to the node's limit.
 std::vector<std::string> seeds_of(const AgentConfig& config);
 
-using settings::Complaint;
 using settings::Given;
 using settings::toml_text;
+using settings::ValueError;
 
 enum class Origin : std::uint8_t { file, environment, flag };
 Origin origin_of(std::string_view place);
 
-struct Fault {
+struct ConfigError {
   std::string where;  // empty: a default
   std::string key;
   std::string cause;
@@ -113,28 +113,28 @@ struct Fault {
   bool may_pass = false;  // it may go away while the machine boots: an address to listen on is still missing
 };
 // "agent.toml:12: swim.probe_interval: cause; cure"
-std::string describe(const Fault& fault);
+std::string describe(const ConfigError& error);
 
 // A configuration file was empty. At a start, that is a valid configuration. If the file had settings before, it is
-// a fault.
+// an error.
 struct EmptyFile {
   enum class Why : std::uint8_t {
     read_before,  // a pipe, which can be read only once
     empty,        // somebody may be writing it, or the disk was full
   };
   Why why = Why::empty;
-  Fault fault;
+  ConfigError error;
 };
 
 struct Loaded {
   AgentConfig config;
-  std::vector<Fault> faults;  // empty: the configuration can be used
+  std::vector<ConfigError> errors;  // empty: the configuration can be used
   std::vector<std::string> warnings;
   std::vector<std::string> notes{};  // help to find a mistake: "b.toml:2: name counts, and not ..."
   std::vector<EmptyFile> empty_files{};
   std::vector<std::string> not_taken_over{};  // of Serf's files; they are among the warnings, too
 
-  // Adds a fault at the place where this key was given.
+  // Adds an error at the place where this key was given.
   void refuse(const std::string& key, std::string cause, std::string cure);
 };
 
@@ -143,7 +143,7 @@ struct Loaded {
 // directories in `serf_paths`.
 Loaded load_config(const std::optional<std::string>& path, const std::vector<Given>& flags,
                    const std::vector<std::string>& serf_paths = {});
-// The same for a text. In faults, `name` is the name of the file.
+// The same for a text. In errors, `name` is the name of the file.
 Loaded load_config_text(std::string_view toml, std::string_view name, const std::vector<Given>& flags);
 
 // The effective configuration as TOML. Secrets are `encrypt` and `serf_rpc_auth`.

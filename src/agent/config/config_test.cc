@@ -7,7 +7,6 @@
 #include <fstream>
 
 #include "agent/config/settings.h"
-#include "agent/text.h"
 
 namespace hearsay::agent {
 namespace {
@@ -25,15 +24,15 @@ Loaded load(std::string_view toml, const std::vector<Given>& flags = {}) {
   return load_config_text(toml, "a.toml", flags);
 }
 
-std::vector<std::string> faults(const Loaded& loaded) {
+std::vector<std::string> errors(const Loaded& loaded) {
   std::vector<std::string> out;
-  for (const auto& fault : loaded.faults) out.push_back(describe(fault));
+  for (const auto& error : loaded.errors) out.push_back(describe(error));
   return out;
 }
 
 TEST(AgentConfig, places_may_be_interfaces_and_host_names) {
   const auto loaded = load("bind = \"lo:1\"\nadvertise = \"lo\"\nhttp = \"localhost:2\"\n");
-  EXPECT_THAT(faults(loaded), IsEmpty());
+  EXPECT_THAT(errors(loaded), IsEmpty());
   EXPECT_EQ(to_string(loaded.config.bind), "127.0.0.1:1");
   EXPECT_EQ(loaded.config.advertise_interface, "lo");
   EXPECT_EQ(loaded.config.http->port, 2);
@@ -41,7 +40,7 @@ TEST(AgentConfig, places_may_be_interfaces_and_host_names) {
   const auto named = load("advertise = \"localhost:3\"\n");
   EXPECT_EQ(named.config.advertise_host, "localhost");
   EXPECT_THAT(print_config(named.config), HasSubstr("advertise = \"localhost:3\"\n"));
-  EXPECT_THAT(faults(load("bind = \"not..there\"")), ElementsAre(HasSubstr("an interface of this machine")));
+  EXPECT_THAT(errors(load("bind = \"not..there\"")), ElementsAre(HasSubstr("an interface of this machine")));
 }
 
 TEST(AgentConfig, dns_beside_a_read_token_is_a_warning) {
@@ -52,13 +51,13 @@ TEST(AgentConfig, dns_beside_a_read_token_is_a_warning) {
 
 TEST(AgentConfig, a_key_of_former_times_is_a_warning) {
   const auto loaded = load("join_interval = \"5s\"");
-  EXPECT_THAT(faults(loaded), IsEmpty());
+  EXPECT_THAT(errors(loaded), IsEmpty());
   EXPECT_THAT(loaded.warnings, ElementsAre(HasSubstr("a.toml:1: join_interval has no effect")));
 }
 
 TEST(AgentConfig, nothing_at_all_is_a_valid_configuration) {
   const auto loaded = load("");
-  EXPECT_THAT(faults(loaded), IsEmpty());
+  EXPECT_THAT(errors(loaded), IsEmpty());
   EXPECT_FALSE(loaded.config.bind.valid()) << "the host finds it";
   EXPECT_EQ(to_string(*loaded.config.http), "127.0.0.1:7980");
   EXPECT_FALSE(loaded.config.node.name.empty());
@@ -70,12 +69,12 @@ TEST(AgentConfig, nothing_at_all_is_a_valid_configuration) {
 TEST(AgentConfig, peers_may_come_as_one_text_and_not_as_urls) {
   const auto joined = load("", {{"join", "--join", std::string("10.0.0.1, 10.0.0.2:7950")},
                                 {"join", "--join", std::string("node1 node2\n")}});
-  EXPECT_THAT(faults(joined), IsEmpty());
+  EXPECT_THAT(errors(joined), IsEmpty());
   EXPECT_THAT(joined.config.join, ElementsAre("10.0.0.1", "10.0.0.2:7950", "node1", "node2"));
-  EXPECT_THAT(faults(load("join = [\"http://10.0.0.1:7946\"]")), ElementsAre(HasSubstr("is a URL")));
+  EXPECT_THAT(errors(load("join = [\"http://10.0.0.1:7946\"]")), ElementsAre(HasSubstr("is a URL")));
 }
 
-TEST(AgentConfig, all_faults_are_reported_at_once_in_the_order_of_the_file) {
+TEST(AgentConfig, all_errors_are_reported_at_once_in_the_order_of_the_file) {
   const auto loaded = load(R"(nmae = "x"
 profile = "moon"
 encrypt = "c2hvcnQ="
@@ -91,7 +90,7 @@ x = 1
 role = 5
 )",
                            {{"bind", "--bind", std::string("1.2.3")}});
-  EXPECT_THAT(faults(loaded),
+  EXPECT_THAT(errors(loaded),
               ElementsAre(AllOf(StartsWith("a.toml:1: nmae:"), HasSubstr("did you mean name?")),
                           AllOf(StartsWith("a.toml:2: profile:"), HasSubstr("moon")),
                           AllOf(StartsWith("a.toml:3: encrypt:"), HasSubstr("5 bytes")),
@@ -105,19 +104,19 @@ role = 5
 }
 
 TEST(AgentConfig, a_syntax_error_is_named_with_its_line) {
-  EXPECT_THAT(faults(load("name = \"a\"\nbind = \n")), ElementsAre(StartsWith("a.toml:2: not valid TOML")));
+  EXPECT_THAT(errors(load("name = \"a\"\nbind = \n")), ElementsAre(StartsWith("a.toml:2: not valid TOML")));
 }
 
 TEST(AgentConfig, a_key_under_the_wrong_table_is_led_to_its_own) {
-  EXPECT_THAT(faults(load("probe_interval = \"1s\"")), ElementsAre(HasSubstr("did you mean swim.probe_interval?")));
-  EXPECT_THAT(faults(load("[swim]\nname = \"a\"")), ElementsAre(HasSubstr("did you mean name?")));
+  EXPECT_THAT(errors(load("probe_interval = \"1s\"")), ElementsAre(HasSubstr("did you mean swim.probe_interval?")));
+  EXPECT_THAT(errors(load("[swim]\nname = \"a\"")), ElementsAre(HasSubstr("did you mean name?")));
 }
 
 TEST(AgentConfig, names_of_serf_and_consul_are_led_to_ours) {
-  EXPECT_THAT(faults(load("node_name = \"a\"\nretry_join = [\"b\"]\nserver = true\n[ports]\nhttp = 1")),
+  EXPECT_THAT(errors(load("node_name = \"a\"\nretry_join = [\"b\"]\nserver = true\n[ports]\nhttp = 1")),
               ElementsAre(HasSubstr("here it is name"), HasSubstr("here it is join"), HasSubstr("are equal here"),
                           HasSubstr("follows the address")));
-  EXPECT_THAT(faults(load("{\n \"node_name\": \"a\"\n}")), ElementsAre(HasSubstr("this is JSON")));
+  EXPECT_THAT(errors(load("{\n \"node_name\": \"a\"\n}")), ElementsAre(HasSubstr("this is JSON")));
 }
 
 TEST(AgentConfig, words_count_whatever_their_case) {
@@ -129,7 +128,7 @@ mode = "push_pull"
 [[admit]]
 action = "Refuse"
 )");
-  EXPECT_THAT(faults(loaded), IsEmpty());
+  EXPECT_THAT(errors(loaded), IsEmpty());
   EXPECT_FALSE(loaded.config.rejoin);
   EXPECT_EQ(loaded.config.log_level, LogLevel::debug);
   EXPECT_EQ(loaded.config.node.heartbeat.mode, ExchangeMode::push_pull);
@@ -139,13 +138,13 @@ action = "Refuse"
 TEST(AgentConfig, an_empty_flag_names_a_variable_that_is_not_set) {
   const auto flag = [](const char* key, const char* where) { return Given{key, where, std::string()}; };
   EXPECT_THAT(
-      faults(load("", {flag("swim.probe_interval", "--set swim.probe_interval"), flag("allow", "--set allow")})),
+      errors(load("", {flag("swim.probe_interval", "--set swim.probe_interval"), flag("allow", "--set allow")})),
       ElementsAre(HasSubstr("is a variable not set?"), HasSubstr("is a variable not set?")));
   const auto off = load("data_dir = \"/x\"", {flag("data_dir", "--data-dir"), flag("http", "--http")});
-  EXPECT_THAT(faults(off), IsEmpty());
+  EXPECT_THAT(errors(off), IsEmpty());
   EXPECT_EQ(off.config.data_dir, "");
   EXPECT_THAT(off.warnings, ElementsAre("--data-dir is empty; is a variable not set?"));
-  EXPECT_THAT(faults(load("", {{"join", "--join", std::vector<std::string>{","}}})),
+  EXPECT_THAT(errors(load("", {{"join", "--join", std::vector<std::string>{","}}})),
               ElementsAre(AllOf(HasSubstr("an entry is empty"), HasSubstr("is a variable not set?"))));
 }
 
@@ -154,11 +153,11 @@ TEST(AgentConfig, a_list_may_be_set_entry_by_entry) {
                                 {"kv.siblings", "--set kv.siblings", std::string(R"(["a/", "b/"])")},
                                 {"tags", "--set tags", std::string("role=web")},
                                 {"allow", "--set allow", std::string("::1/128")}});
-  EXPECT_THAT(faults(loaded), IsEmpty());
+  EXPECT_THAT(errors(loaded), IsEmpty());
   EXPECT_EQ(loaded.config.node.admission.allow.size(), 2u);
   EXPECT_THAT(loaded.config.node.kv.siblings, ElementsAre("a/", "b/"));
   EXPECT_THAT(loaded.config.node.tags, ElementsAre(Pair("role", "web")));
-  EXPECT_THAT(faults(load("", {{"on", "--set on", std::string("x")}})), ElementsAre(HasSubstr("[[on]]")));
+  EXPECT_THAT(errors(load("", {{"on", "--set on", std::string("x")}})), ElementsAre(HasSubstr("[[on]]")));
 }
 
 TEST(AgentConfig, the_file_overrides_the_profile_and_flags_override_the_file) {
@@ -171,22 +170,22 @@ TEST(AgentConfig, the_file_overrides_the_profile_and_flags_override_the_file) {
   EXPECT_EQ(loaded.config.node.swim.probe_interval, std::chrono::seconds(7));
   loaded = load(file, {{"swim.probe_interval", "--set swim.probe_interval", std::string("9s")}});
   EXPECT_EQ(loaded.config.node.swim.probe_interval, std::chrono::seconds(9));
-  EXPECT_THAT(faults(loaded), IsEmpty());
+  EXPECT_THAT(errors(loaded), IsEmpty());
 }
 
 TEST(AgentConfig, what_nobody_could_publish_is_refused) {
-  EXPECT_THAT(faults(load("[state.keys]\nload = \"high\"")),
+  EXPECT_THAT(errors(load("[state.keys]\nload = \"high\"")),
               ElementsAre(AllOf(StartsWith("a.toml:1: state.keys:"), HasSubstr("load"))));
   const std::string large =
       "[state]\nnode_bytes_max = 1024\n[state.keys]\nnote = \"" + std::string(2000, 'x') + "\"";
-  EXPECT_THAT(faults(load(large)), ElementsAre(HasSubstr("they take 2020 bytes, of which 1024 are allowed")));
+  EXPECT_THAT(errors(load(large)), ElementsAre(HasSubstr("they take 2020 bytes, of which 1024 are allowed")));
 }
 
 TEST(AgentConfig, tags_of_flags_are_laid_over_those_of_the_file_and_peers_are_added) {
   const auto loaded = load("join = [\"a:1\"]\n[tags]\nrole = \"db\"\nzone = \"n\"\n",
                            {{"tags", "--tag", std::vector<std::string>{"role=web", "empty=", "x=a=b"}},
                             {"join", "--join", std::vector<std::string>{"b"}}});
-  EXPECT_THAT(faults(loaded), IsEmpty());
+  EXPECT_THAT(errors(loaded), IsEmpty());
   EXPECT_THAT(loaded.config.node.tags,
               ElementsAre(Pair("empty", ""), Pair("role", "web"), Pair("x", "a=b"), Pair("zone", "n")));
   EXPECT_THAT(loaded.config.join, ElementsAre("a:1", "b"));
@@ -196,7 +195,7 @@ TEST(AgentConfig, a_name_conflict_is_refused_unless_told_otherwise) {
   EXPECT_EQ(load("").config.node.name_conflict, ConflictPolicy::refuse);
   EXPECT_EQ(load("name_conflict = \"stop\"").config.node.name_conflict, ConflictPolicy::stop);
   EXPECT_EQ(load("name_conflict = \"warn\"").config.node.name_conflict, ConflictPolicy::warn);
-  EXPECT_THAT(faults(load("name_conflict = \"warm\"")), ElementsAre(HasSubstr("did you mean \"warn\"?")));
+  EXPECT_THAT(errors(load("name_conflict = \"warm\"")), ElementsAre(HasSubstr("did you mean \"warn\"?")));
 }
 
 TEST(AgentConfig, an_empty_http_address_switches_it_off) {
@@ -206,8 +205,8 @@ TEST(AgentConfig, an_empty_http_address_switches_it_off) {
 
 TEST(AgentConfig, a_secret_is_never_repeated) {
   const auto loaded = load("encrypt = \"not+base64+secret\"");
-  ASSERT_EQ(loaded.faults.size(), 1u);
-  EXPECT_THAT(describe(loaded.faults[0]), testing::Not(HasSubstr("secret")));
+  ASSERT_EQ(loaded.errors.size(), 1u);
+  EXPECT_THAT(describe(loaded.errors[0]), testing::Not(HasSubstr("secret")));
   const auto good = load(std::string("encrypt = \"") + kKey + "\"");
   EXPECT_EQ(good.config.node.crypto.keys.size(), 1u);
   EXPECT_THAT(print_config(good.config), testing::Not(HasSubstr(kKey)));
@@ -219,34 +218,34 @@ TEST(AgentConfig, a_keyring_file_gives_all_its_keys) {
   const std::string file = "keyring_file = \"" + path + "\"";
   std::filesystem::permissions(path, std::filesystem::perms::owner_read);
   const auto loaded = load(file);
-  EXPECT_THAT(faults(loaded), IsEmpty());
+  EXPECT_THAT(errors(loaded), IsEmpty());
   EXPECT_THAT(loaded.warnings, IsEmpty());
   ASSERT_EQ(loaded.config.node.crypto.keys.size(), 2u);
   EXPECT_EQ(loaded.config.node.crypto.keys[1].size(), 16u);
-  EXPECT_THAT(faults(load(file + "\nencrypt = \"" + kKey + "\"")),
+  EXPECT_THAT(errors(load(file + "\nencrypt = \"" + kKey + "\"")),
               ElementsAre(HasSubstr("encrypt is given as well")));
   std::filesystem::permissions(path, std::filesystem::perms::all);
   EXPECT_THAT(load(file).warnings, ElementsAre(HasSubstr("chmod 600")));
   std::ofstream(path) << "[\"abc\", 5]";
-  EXPECT_THAT(faults(load(file)), ElementsAre(HasSubstr("key 1 is not"), HasSubstr("key 2 is not")));
+  EXPECT_THAT(errors(load(file)), ElementsAre(HasSubstr("key 1 is not"), HasSubstr("key 2 is not")));
   std::ofstream(path) << "{}";
-  EXPECT_THAT(faults(load(file)), ElementsAre(HasSubstr("holds no list of keys")));
+  EXPECT_THAT(errors(load(file)), ElementsAre(HasSubstr("holds no list of keys")));
   std::filesystem::remove(path);
-  EXPECT_THAT(faults(load(file)), ElementsAre(HasSubstr("cannot read")));
+  EXPECT_THAT(errors(load(file)), ElementsAre(HasSubstr("cannot read")));
 }
 
 TEST(AgentConfig, what_is_printed_reads_back_as_the_same) {
   const auto first = load(
       "name = \"a\\\"b\\\\\"\nhttp = \"\"\n[tags]\n\"k k\" = \"v\\tw\"\n[swim]\nprobe_interval = \"1500ms\"\n");
-  ASSERT_THAT(faults(first), IsEmpty());
+  ASSERT_THAT(errors(first), IsEmpty());
   const std::string printed = print_config(first.config);
   const auto second = load(printed);
-  EXPECT_THAT(faults(second), IsEmpty());
+  EXPECT_THAT(errors(second), IsEmpty());
   EXPECT_EQ(print_config(second.config), printed);
   EXPECT_THAT(printed, HasSubstr("probe_interval = \"1s500ms\""));
 }
 
-// Random bytes and halves of files end in faults, never in an exception.
+// Random bytes and halves of files end in errors, never in an exception.
 TEST(AgentConfig, no_text_brings_the_loader_down) {
   const std::string file = print_config(load("[tags]\na = \"b\"\n").config);
   for (std::size_t cut = 0; cut < file.size(); cut += 3) load(file.substr(0, cut));
@@ -255,7 +254,7 @@ TEST(AgentConfig, no_text_brings_the_loader_down) {
         "name = 1979-05-27", "packet_bytes = 1e3", "packet_bytes = -1", "swim = {}", "[swim.x]"}) {
     const auto loaded = load(text);
     if (std::string_view(text) != "swim = {}") {
-      EXPECT_THAT(faults(loaded), testing::Not(IsEmpty())) << text;
+      EXPECT_THAT(errors(loaded), testing::Not(IsEmpty())) << text;
     }
   }
 }
@@ -271,7 +270,7 @@ tag = "team=db*"
 action = "refuse"
 reason = "the lab stays outside"
 )");
-  EXPECT_THAT(faults(loaded), IsEmpty());
+  EXPECT_THAT(errors(loaded), IsEmpty());
   const auto& admission = loaded.config.node.admission;
   ASSERT_EQ(admission.rules.size(), 2u);
   EXPECT_EQ(admission.rules[0].name, "web-*");
@@ -281,45 +280,45 @@ reason = "the lab stays outside"
   EXPECT_EQ(to_string(*admission.rules[1].cidr), "10.9.0.0/16");
   const std::string printed = print_config(loaded.config);
   const auto again = load(printed);
-  EXPECT_THAT(faults(again), IsEmpty()) << printed;
+  EXPECT_THAT(errors(again), IsEmpty()) << printed;
   EXPECT_EQ(print_config(again.config), printed);
 }
 
-TEST(AgentConfig, faults_of_admission_are_named) {
-  EXPECT_THAT(faults(load("allow = [\"10.1.2.3/8\"]")), ElementsAre(HasSubstr("write \"10.0.0.0/8\"")));
-  EXPECT_THAT(faults(load("allow = 10")), ElementsAre(HasSubstr("is not a list of networks")));
-  EXPECT_THAT(faults(load("[[admit]]\nname = \"x\"")),
+TEST(AgentConfig, errors_of_admission_are_named) {
+  EXPECT_THAT(errors(load("allow = [\"10.1.2.3/8\"]")), ElementsAre(HasSubstr("write \"10.0.0.0/8\"")));
+  EXPECT_THAT(errors(load("allow = 10")), ElementsAre(HasSubstr("is not a list of networks")));
+  EXPECT_THAT(errors(load("[[admit]]\nname = \"x\"")),
               ElementsAre(HasSubstr("rule 1: a rule does not say what to do")));
-  EXPECT_THAT(faults(load("[[admit]]\naction = \"deny\"")),
+  EXPECT_THAT(errors(load("[[admit]]\naction = \"deny\"")),
               ElementsAre(HasSubstr("not one of \"admit\", \"refuse\"")));
-  EXPECT_THAT(faults(load("[[admit]]\nnmae = \"x\"\naction = \"admit\"")),
+  EXPECT_THAT(errors(load("[[admit]]\nnmae = \"x\"\naction = \"admit\"")),
               ElementsAre(HasSubstr("did you mean name?")));
-  EXPECT_THAT(faults(load("[[admit]]\nname = 5\naction = \"admit\"")),
+  EXPECT_THAT(errors(load("[[admit]]\nname = 5\naction = \"admit\"")),
               ElementsAre(HasSubstr("name: 5 is not a string")));
-  EXPECT_THAT(faults(load("[[admit]]\naction = \"refuse\"\nreason = \"" + std::string(300, 'x') + "\"")),
+  EXPECT_THAT(errors(load("[[admit]]\naction = \"refuse\"\nreason = \"" + std::string(300, 'x') + "\"")),
               ElementsAre(HasSubstr("reason: it is 300 bytes long")));
 }
 
 TEST(AgentConfig, what_is_too_large_is_refused_with_its_size) {
-  EXPECT_THAT(faults(load("label = \"" + std::string(300, 'x') + "\"")), ElementsAre(HasSubstr("300 bytes long")));
-  EXPECT_THAT(faults(load("name = \"" + std::string(200, 'x') + "\"")), ElementsAre(HasSubstr("200 bytes long")));
-  EXPECT_THAT(faults(load("name = \"a b\"")), ElementsAre(HasSubstr("spaces or control characters")));
-  EXPECT_THAT(faults(load("[tags]\nmotd = \"" + std::string(600, 'x') + "\"\nrole = \"web\"")),
+  EXPECT_THAT(errors(load("label = \"" + std::string(300, 'x') + "\"")), ElementsAre(HasSubstr("300 bytes long")));
+  EXPECT_THAT(errors(load("name = \"" + std::string(200, 'x') + "\"")), ElementsAre(HasSubstr("200 bytes long")));
+  EXPECT_THAT(errors(load("name = \"a b\"")), ElementsAre(HasSubstr("spaces or control characters")));
+  EXPECT_THAT(errors(load("[tags]\nmotd = \"" + std::string(600, 'x') + "\"\nrole = \"web\"")),
               ElementsAre(AllOf(HasSubstr("the tags take 619 bytes"), HasSubstr("\"motd\", 604"))));
 }
 
-TEST(AgentConfig, names_that_dns_cannot_carry_are_faults_before_the_start) {
-  EXPECT_THAT(faults(load("dns = \"127.0.0.1\"\ndns_domain = \".corp\"")),
+TEST(AgentConfig, names_that_dns_cannot_carry_are_errors_before_the_start) {
+  EXPECT_THAT(errors(load("dns = \"127.0.0.1\"\ndns_domain = \".corp\"")),
               ElementsAre(AllOf(HasSubstr("a.toml:2"), HasSubstr("cannot be a domain"))));
-  EXPECT_THAT(faults(load("dns = \"127.0.0.1\"\n[state.keys]\ndc = \"EU West\"")),
+  EXPECT_THAT(errors(load("dns = \"127.0.0.1\"\n[state.keys]\ndc = \"EU West\"")),
               ElementsAre(HasSubstr("cannot be a datacenter in DNS")));
-  EXPECT_THAT(faults(load("[state.keys]\ndc = \"EU West\"")), testing::IsEmpty());
+  EXPECT_THAT(errors(load("[state.keys]\ndc = \"EU West\"")), testing::IsEmpty());
 }
 
 TEST(AgentConfig, a_flag_may_override_a_value_that_is_out_of_range) {
-  EXPECT_THAT(faults(load("swim.gossip_fanout = 99", {{"swim.gossip_fanout", "--set", "4"}})), IsEmpty());
+  EXPECT_THAT(errors(load("swim.gossip_fanout = 99", {{"swim.gossip_fanout", "--set", "4"}})), IsEmpty());
   for (const char* file : {"swim.gossip_fanout = 99", "swim.gossip_fanout = 999"})
-    EXPECT_THAT(faults(load(file)), ElementsAre(HasSubstr("choose 0 to 64")));
+    EXPECT_THAT(errors(load(file)), ElementsAre(HasSubstr("choose 0 to 64")));
 }
 
 }  // namespace

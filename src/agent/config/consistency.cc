@@ -8,7 +8,7 @@
 #include "agent/config/services.h"
 #include "agent/log/syslog.h"
 #include "agent/serf/config/tags_file.h"
-#include "agent/text.h"
+#include "api/text.h"
 #include "dns/multicast.h"
 #include "runtime/disk/file.h"
 #include "runtime/disk/keyring_file.h"
@@ -35,8 +35,8 @@ void read_keyring(Loaded& loaded) {
                          "keep the keys in a file");
   }
   auto keyring = disk::decode_keyring(*text);
-  for (const auto& fault : keyring.faults) {
-    loaded.refuse("keyring_file", config.keyring_file + ": " + fault,
+  for (const auto& error : keyring.errors) {
+    loaded.refuse("keyring_file", config.keyring_file + ": " + error,
                   "copy the keyring file of a member that is up; it is a list of keys from `hearsay keygen`: "
                   "[\"...\", \"...\"]");
   }
@@ -97,9 +97,9 @@ void check_node(Loaded& loaded) {
   Config whole = config.node;
   if (!whole.advertise.valid()) whole.advertise = parse_address("127.0.0.1", kGossipPort).value();
   if (whole.advertise.port == 0) whole.advertise.port = kGossipPort;
-  const std::vector<Fault> earlier = loaded.faults;
-  for (const ConfigFault& fault : validate(whole)) {
-    if (settings::find_key(earlier, fault.key) == nullptr) loaded.refuse(fault.key, fault.cause, fault.cure);
+  const std::vector<ConfigError> earlier = loaded.errors;
+  for (const ConfigFault& error : validate(whole)) {
+    if (settings::find_key(earlier, error.key) == nullptr) loaded.refuse(error.key, error.cause, error.cure);
   }
 }
 
@@ -107,7 +107,7 @@ void check_node(Loaded& loaded) {
 
 void check_consistency(Loaded& loaded) {
   read_keyring(loaded);
-  check_api_settings(loaded, wall_now());
+  check_api_settings(loaded, api::wall_now());
   check_settings_from_serf(loaded);
   check_services(loaded);  // reads the files of services, which the next step looks into
   refuse_published_keys(loaded);

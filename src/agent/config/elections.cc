@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "agent/leader/etcd.h"
-#include "agent/text.h"
 #include "base/listed.h"
 #include "base/words.h"
 #include "hearsay/leader.h"
@@ -14,7 +13,7 @@ namespace hearsay::agent {
 namespace {
 
 using settings::Read;
-using settings::to_complaint;
+using settings::to_value_error;
 
 // Limited, because each election has a thread.
 constexpr std::size_t kElectionsMax = 16;
@@ -25,14 +24,14 @@ constexpr std::string_view kKeysWithVoters[] = {"name",   "address",       "leas
 Read split_etcd(Election& election, const settings::Input& in) {
   std::vector<std::string> texts;
   for (const std::string& text : election.etcd) {
-    for (const std::string& one : text.starts_with("unix:") || text.find('@') != std::string::npos
-                                      ? std::vector{text}
-                                      : settings::split_list(text))
-      texts.push_back(one);
+    for (const std::string& part : text.starts_with("unix:") || text.find('@') != std::string::npos
+                                       ? std::vector{text}
+                                       : settings::split_list(text))
+      texts.push_back(part);
   }
   static const std::string kCure = "write for example etcd = [\"http://10.0.0.1:2379\"]";
   if (texts.empty() || texts.size() > kPlacesMax)
-    return Complaint{"\"etcd\" names " + std::to_string(texts.size()) + " places", kCure};
+    return ValueError{"\"etcd\" names " + std::to_string(texts.size()) + " places", kCure};
   election.etcd.clear();
   for (const std::string& text : texts) {
     if (!text.starts_with("unix:") && text.find_first_of("@?") != std::string::npos) {
@@ -42,23 +41,23 @@ Read split_etcd(Election& election, const settings::Input& in) {
       continue;
     }
     if (const auto place = parse_etcd_place(text, {}); !place)
-      return Complaint{"\"" + text + "\" is not an address: " + place.error().cause, kCure};
+      return ValueError{"\"" + text + "\" is not an address: " + place.error().cause, kCure};
     election.etcd.push_back(text);
   }
   return std::nullopt;
 }
 
 // Checks that the keys for TLS and the login are complete.
-Read fault_of_access(const Election& election) {
+Read validate_access(const Election& election) {
   const http::TlsFiles& tls = election.tls;
   if (tls.cert_file.empty() != tls.key_file.empty())
-    return Complaint{"it has only one of cert_file and key_file", "give both"};
+    return ValueError{"it has only one of cert_file and key_file", "give both"};
   if (election.username.empty() != election.password_file.empty())
-    return Complaint{"it has only one of username and password_file", "give both"};
+    return ValueError{"it has only one of username and password_file", "give both"};
   const bool has_files = !tls.ca_file.empty() || !tls.cert_file.empty();
   if (has_files && !election.etcd.empty() && std::ranges::none_of(election.etcd, http::is_https))
-    return Complaint{"it has certificates, and speaks plaintext with etcd",
-                     "write https:// before the places in \"etcd\""};
+    return ValueError{"it has certificates, and speaks plaintext with etcd",
+                      "write https:// before the places in \"etcd\""};
   return std::nullopt;
 }
 
@@ -116,23 +115,23 @@ struct ElectionForm {
   Read finish_with_voters(const settings::Table& table) const {
     for (const Given& given : table) {
       if (std::ranges::count(kKeysWithVoters, given.key) == 0)
-        return Complaint{"\"" + given.key + "\" does not go with \"voters\"",
-                         "either etcd elects or the voters do: remove one"};
+        return ValueError{"\"" + given.key + "\" does not go with \"voters\"",
+                          "either etcd elects or the voters do: remove one"};
     }
     if (election.stand == Election::Stand::while_listening &&
         listening_places(election, parse_address("127.0.0.1").value()).empty())
-      return Complaint{"it stands while its service listens, and \"address\" has no port",
-                       "write for example address = \":6379\""};
-    return to_complaint(fault_of_voters(election.voters));
+      return ValueError{"it stands while its service listens, and \"address\" has no port",
+                        "write for example address = \":6379\""};
+    return to_value_error(fault_of_voters(election.voters));
   }
 
   Read finish_with_etcd(const settings::Table& table, const settings::Input& in) {
     if (find_key(table, "etcd") == nullptr)
-      return Complaint{"it does not say who elects",
-                       "add etcd = [\"http://127.0.0.1:2379\"], or voters = [\"n1\", \"n2\", \"n3\"]"};
+      return ValueError{"it does not say who elects",
+                        "add etcd = [\"http://127.0.0.1:2379\"], or voters = [\"n1\", \"n2\", \"n3\"]"};
     for (const std::string key : {"voters_number", "stand"}) {
       if (find_key(table, key) != nullptr)
-        return Complaint{"\"" + key + "\" does not go with \"etcd\"", "remove it: it is for \"voters\""};
+        return ValueError{"\"" + key + "\" does not go with \"etcd\"", "remove it: it is for \"voters\""};
     }
     if (auto wrong = split_etcd(election, in)) return wrong;
     election.key = election.name;
@@ -140,28 +139,28 @@ struct ElectionForm {
     for (const auto& [kind, key] : keys) {
       if (find_key(table, name_of(kind)) == nullptr) continue;
       kinds.emplace_back(name_of(kind));
-      if (key.empty()) return Complaint{"\"" + kinds.back() + "\" is empty", "say what it is called in etcd"};
+      if (key.empty()) return ValueError{"\"" + kinds.back() + "\" is empty", "say what it is called in etcd"};
       election.of = kind;
       // Patroni's default namespace, if only the scope is given.
       election.key = (kind == Election::Of::patroni && key.front() != '/' ? "/service/" : "") + key;
     }
     if (kinds.size() > 1)
-      return Complaint{"it has " + base::in_words(kinds), "one name has one election: keep one of them"};
+      return ValueError{"it has " + base::in_words(kinds), "one name has one election: keep one of them"};
     if (election.of != Election::Of::election && !election.address.empty())
-      return Complaint{"\"address\" does not go with \"" + kinds.front() + "\"",
-                       "remove it: the address is in etcd"};
-    return fault_of_access(election);
+      return ValueError{"\"address\" does not go with \"" + kinds.front() + "\"",
+                        "remove it: the address is in etcd"};
+    return validate_access(election);
   }
 
   Read add_to(std::vector<Election>& elections, const settings::Table& table, const settings::Input& in) {
-    if (election.name.empty()) return Complaint{"it has no name", "say what is led: name = \"scheduler\""};
+    if (election.name.empty()) return ValueError{"it has no name", "say what is led: name = \"scheduler\""};
     if (std::ranges::count(elections, election.name, &Election::name) != 0)
-      return Complaint{"there are two of the name \"" + election.name + "\"", "one name has one election"};
+      return ValueError{"there are two of the name \"" + election.name + "\"", "one name has one election"};
     const bool has_voters = find_key(table, "voters") != nullptr;
     if (election.lease == Duration::zero()) election.lease = has_voters ? kVoteLeaseDefault : Election().lease;
-    Read wrong = to_complaint(fault_of_leader_name(election.name));
+    Read wrong = to_value_error(fault_of_leader_name(election.name));
     if (!wrong && find_key(table, "address") != nullptr)
-      wrong = to_complaint(fault_of_leader_address(election.address));
+      wrong = to_value_error(fault_of_leader_address(election.address));
     if (!wrong) wrong = has_voters ? finish_with_voters(table) : finish_with_etcd(table, in);
     if (wrong) return wrong;
     if (has_voters || !election.etcd.empty()) {
@@ -183,7 +182,7 @@ void check_elections(Loaded& loaded) {
   const AgentConfig& config = loaded.config;
   for (const Election& election : config.elections) {
     const std::string& place = config.places.at("leader");
-    if (to_number<std::uint16_t>(election.address)) {
+    if (base::to_number<std::uint16_t>(election.address)) {
       loaded.warnings.push_back(
           place + ": the address of " + election.name + " is only a number, so clients cannot " +
           "connect to it; for that port of this machine, write \":" + election.address + "\"");
@@ -191,12 +190,12 @@ void check_elections(Loaded& loaded) {
     if (!election.has_voters()) continue;
     const auto& names = election.voters.names;
     if (config.data_dir.empty() && std::ranges::find(names, config.node.name) != names.end()) {
-      loaded.faults.push_back({place, "leader",
+      loaded.errors.push_back({place, "leader",
                                "this agent is a voter of " + election.name + ", and has no disk for its votes",
                                "give it --data-dir; without one it may lead, but not vote"});
     }
     if (config.node.ephemeral && std::ranges::find(names, config.node.name) != names.end()) {
-      loaded.faults.push_back({place, "leader", "this agent is a voter of " + election.name + ", and is ephemeral",
+      loaded.errors.push_back({place, "leader", "this agent is a voter of " + election.name + ", and is ephemeral",
                                "a voter must return with its votes: remove `ephemeral`, or choose other voters"});
     }
     if (names.size() % 2 == 0) {

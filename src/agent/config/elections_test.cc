@@ -16,7 +16,7 @@ etcd = ["http://ann:7654321@e1:2379", "e2"]
 [[leader]]
 name = "b"
 etcd = "e1?password=7654321")");
-  EXPECT_THAT(loaded.faults, IsEmpty());
+  EXPECT_THAT(loaded.errors, IsEmpty());
   ASSERT_EQ(loaded.config.elections.size(), 1u);
   EXPECT_THAT(loaded.config.elections[0].etcd, testing::ElementsAre("e2"));
   EXPECT_THAT(loaded.warnings, testing::Contains(HasSubstr("the election b is ignored")));
@@ -42,7 +42,7 @@ key_file = "/etc/etcd/me.key"
 username = "hearsay"
 password_file = "/etc/etcd/password"
 )");
-  ASSERT_THAT(loaded.faults, IsEmpty());
+  ASSERT_THAT(loaded.errors, IsEmpty());
   const auto& elections = loaded.config.elections;
   ASSERT_EQ(elections.size(), 3u);
   EXPECT_EQ(elections[0],
@@ -57,30 +57,30 @@ password_file = "/etc/etcd/password"
   EXPECT_EQ(elections[2].tls, (http::TlsFiles{"/etc/etcd/ca.pem", "/etc/etcd/me.pem", "/etc/etcd/me.key"}));
   EXPECT_EQ(elections[2].username + " " + elections[2].password_file, "hearsay /etc/etcd/password");
   const auto again = load_config_text(print_config(loaded.config), "a.toml", {});
-  EXPECT_THAT(again.faults, IsEmpty());
+  EXPECT_THAT(again.errors, IsEmpty());
   EXPECT_EQ(again.config.elections, elections);
 }
 
 TEST(ReadElections, a_mistake_is_named_with_its_cure) {
   const std::string good = "name = \"db\"\netcd = [\"10.0.0.1\"]\n";
-  const auto fault = [](const std::string& election) {
+  const auto error = [](const std::string& election) {
     const auto loaded = load_leaders(election);
-    return loaded.faults.size() == 1 ? describe(loaded.faults.front()) : "not one fault";
+    return loaded.errors.size() == 1 ? describe(loaded.errors.front()) : "not one error";
   };
-  EXPECT_THAT(fault("etcd = [\"10.0.0.1\"]"), HasSubstr("leader 1: it has no name; say what is led"));
-  EXPECT_THAT(fault("name = \"db\""), HasSubstr("it does not say who elects; add etcd = "));
-  EXPECT_THAT(fault("name = \"a/b\""), HasSubstr("holds a character that it may not"));
-  EXPECT_THAT(fault(good + "cert_file = \"a\""), HasSubstr("it has only one of cert_file and key_file; give both"));
-  EXPECT_THAT(fault(good + "username = \"a\""), HasSubstr("only one of username and password_file"));
-  EXPECT_THAT(fault(good + "ca_file = \"a\""),
+  EXPECT_THAT(error("etcd = [\"10.0.0.1\"]"), HasSubstr("leader 1: it has no name; say what is led"));
+  EXPECT_THAT(error("name = \"db\""), HasSubstr("it does not say who elects; add etcd = "));
+  EXPECT_THAT(error("name = \"a/b\""), HasSubstr("holds a character that it may not"));
+  EXPECT_THAT(error(good + "cert_file = \"a\""), HasSubstr("it has only one of cert_file and key_file; give both"));
+  EXPECT_THAT(error(good + "username = \"a\""), HasSubstr("only one of username and password_file"));
+  EXPECT_THAT(error(good + "ca_file = \"a\""),
               HasSubstr("it has certificates, and speaks plaintext with etcd; write"));
-  EXPECT_THAT(fault("name = \"db\"\netcd = []"), HasSubstr("names 0 places"));
-  EXPECT_THAT(fault(good + "leas = \"10s\""), HasSubstr("it has no key \"leas\"; did you mean lease?"));
-  EXPECT_THAT(fault(good + "lease = \"10\""), HasSubstr("say the unit"));
-  EXPECT_THAT(fault(good + "first_epoch = \"-1\""), HasSubstr("\"-1\" is not a whole number"));
-  EXPECT_THAT(fault(good + "watch = \"a\"\npatroni = \"b\""), HasSubstr("it has watch and patroni; one name"));
-  EXPECT_THAT(fault(good + "watch = \"a\"\naddress = \"b\""), HasSubstr("does not go with \"watch\""));
-  EXPECT_THAT(fault(good + "[[leader]]\n" + good), HasSubstr("there are two of the name \"db\""));
+  EXPECT_THAT(error("name = \"db\"\netcd = []"), HasSubstr("names 0 places"));
+  EXPECT_THAT(error(good + "leas = \"10s\""), HasSubstr("it has no key \"leas\"; did you mean lease?"));
+  EXPECT_THAT(error(good + "lease = \"10\""), HasSubstr("say the unit"));
+  EXPECT_THAT(error(good + "first_epoch = \"-1\""), HasSubstr("\"-1\" is not a whole number"));
+  EXPECT_THAT(error(good + "watch = \"a\"\npatroni = \"b\""), HasSubstr("it has watch and patroni; one name"));
+  EXPECT_THAT(error(good + "watch = \"a\"\naddress = \"b\""), HasSubstr("does not go with \"watch\""));
+  EXPECT_THAT(error(good + "[[leader]]\n" + good), HasSubstr("there are two of the name \"db\""));
 }
 
 TEST(ReadElections, voters_take_the_place_of_etcd) {
@@ -94,7 +94,7 @@ address = ":6379"
 stand = "while_listening"
 lease = "2s"
 )");
-  ASSERT_THAT(loaded.faults, IsEmpty());
+  ASSERT_THAT(loaded.errors, IsEmpty());
   const auto& elections = loaded.config.elections;
   ASSERT_EQ(elections.size(), 2u);
   EXPECT_EQ(elections[0].voters, (VoterList{{"n3", "n1", "n2"}, 1}));
@@ -105,28 +105,28 @@ lease = "2s"
   EXPECT_THAT(loaded.warnings,
               testing::ElementsAre(HasSubstr("redis has 4 voters, which survive no more failures than 3")));
   const auto again = load_config_text(print_config(loaded.config), "a.toml", {});
-  EXPECT_THAT(again.faults, IsEmpty());
+  EXPECT_THAT(again.errors, IsEmpty());
   EXPECT_EQ(again.config.elections, elections);
 }
 
 TEST(ReadElections, a_mistake_about_voters_is_named_with_its_cure) {
   const std::string three = "voters = [\"n1\", \"n2\", \"n3\"]\n";
-  const auto fault = [](const std::string& election, const std::string& agent = "") {
+  const auto error = [](const std::string& election, const std::string& agent = "") {
     const auto loaded = load_config_text(agent + "[[leader]]\nname = \"db\"\n" + election, "a.toml", {});
-    return loaded.faults.empty() ? "none" : describe(loaded.faults.front());
+    return loaded.errors.empty() ? "none" : describe(loaded.errors.front());
   };
-  EXPECT_THAT(fault("voters = [\"n1\", \"n2\"]"),
+  EXPECT_THAT(error("voters = [\"n1\", \"n2\"]"),
               HasSubstr("a majority needs both, so neither may fail; add a third"));
-  EXPECT_THAT(fault("voters = \"n1, n2\""), HasSubstr("a majority needs both"));
-  EXPECT_THAT(fault("voters = []"), HasSubstr("there are 0 voters"));
-  EXPECT_THAT(fault("voters = [\"n1\", \"n2\", \"n1\"]"), HasSubstr("the voter n1 is named twice"));
-  EXPECT_THAT(fault(three + "etcd = \"10.0.0.1\""), HasSubstr("\"etcd\" does not go with \"voters\""));
-  EXPECT_THAT(fault("etcd = \"10.0.0.1\"\nstand = \"never\""), HasSubstr("\"stand\" does not go with \"etcd\""));
-  EXPECT_THAT(fault(three + "voters_number = \"0\""), HasSubstr("voters_number: 0 is out of range"));
-  EXPECT_THAT(fault(three + "stand = \"no\""), HasSubstr("is not one of \"always\""));
-  EXPECT_THAT(fault(three + "stand = \"while_listening\""), HasSubstr("\"address\" has no port"));
-  EXPECT_THAT(fault(three, "name = \"n1\"\n"), HasSubstr("has no disk for its votes; give it --data-dir"));
-  EXPECT_EQ(fault(three, "name = \"n4\"\n"), "none") << "it may lead without a disk";
+  EXPECT_THAT(error("voters = \"n1, n2\""), HasSubstr("a majority needs both"));
+  EXPECT_THAT(error("voters = []"), HasSubstr("there are 0 voters"));
+  EXPECT_THAT(error("voters = [\"n1\", \"n2\", \"n1\"]"), HasSubstr("the voter n1 is named twice"));
+  EXPECT_THAT(error(three + "etcd = \"10.0.0.1\""), HasSubstr("\"etcd\" does not go with \"voters\""));
+  EXPECT_THAT(error("etcd = \"10.0.0.1\"\nstand = \"never\""), HasSubstr("\"stand\" does not go with \"etcd\""));
+  EXPECT_THAT(error(three + "voters_number = \"0\""), HasSubstr("voters_number: 0 is out of range"));
+  EXPECT_THAT(error(three + "stand = \"no\""), HasSubstr("is not one of \"always\""));
+  EXPECT_THAT(error(three + "stand = \"while_listening\""), HasSubstr("\"address\" has no port"));
+  EXPECT_THAT(error(three, "name = \"n1\"\n"), HasSubstr("has no disk for its votes; give it --data-dir"));
+  EXPECT_EQ(error(three, "name = \"n4\"\n"), "none") << "it may lead without a disk";
 }
 
 }  // namespace

@@ -5,8 +5,8 @@
 
 #include "agent/config/foreign_names.h"
 #include "agent/config/settings.h"
-#include "agent/text.h"
 #include "base/ascii.h"
+#include "base/words.h"
 
 namespace hearsay::agent {
 namespace {
@@ -73,7 +73,7 @@ std::string suggest_variable(std::string_view name) {
     flat.push_back(variable_of(setting.key).substr(kPrefix.size()));
   }
   const std::vector<std::string_view> candidates(flat.begin(), flat.end());
-  const std::string_view near = closest(name, candidates);
+  const std::string_view near = base::closest(name, candidates);
   return near.empty() ? "" : suggest(std::string(kPrefix) + std::string(near));
 }
 
@@ -101,7 +101,8 @@ FromEnvironment read_environment(const char* const* variables) {
       continue;
     }
     const auto& all = all_settings();
-    const auto setting = std::ranges::find_if(all, [&](const auto& one) { return variable_of(one.key) == name; });
+    const auto setting =
+        std::ranges::find_if(all, [&](const auto& candidate) { return variable_of(candidate.key) == name; });
     if (setting == all.end()) {
       const std::string near = is_of_kubernetes(rest, value) ? "" : suggest_variable(rest);
       if (!near.empty()) out.warnings.push_back(name + " is not a setting and has no effect; " + near);

@@ -25,7 +25,7 @@ AgentConfig configured(std::vector<const char*> variables, const std::string& to
   auto given = read(std::move(variables)).given;
   given.insert(given.end(), flags.begin(), flags.end());
   const auto loaded = load_config_text(toml, "a.toml", given);
-  for (const auto& fault : loaded.faults) ADD_FAILURE() << describe(fault);
+  for (const auto& error : loaded.errors) ADD_FAILURE() << describe(error);
   return loaded.config;
 }
 

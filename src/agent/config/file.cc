@@ -12,8 +12,8 @@
 
 #include "agent/config/foreign_names.h"
 #include "agent/config/settings.h"
-#include "agent/text.h"
 #include "base/listed.h"
+#include "base/words.h"
 #include "runtime/disk/file.h"
 #include "runtime/disk/json.h"
 
@@ -53,9 +53,9 @@ class TomlReader {
     try {
       walk(toml::parse(toml), "");
     } catch (const toml::parse_error& error) {
-      out_ = {};  // the rest of the file would only cause misleading faults
+      out_ = {};  // the rest of the file would only cause misleading errors
       out_.files = {name_};
-      out_.faults = {{where(error.source()), "", "not valid TOML: " + std::string(error.description()),
+      out_.errors = {{where(error.source()), "", "not valid TOML: " + std::string(error.description()),
                       std::string(cure_for_no_toml(toml))}};
     }
     return std::move(out_);
@@ -66,8 +66,8 @@ class TomlReader {
     return name_ + ":" + std::to_string(source.begin.line);
   }
 
-  void add_fault(const toml::node& node, std::string key, std::string cause, std::string cure) {
-    out_.faults.push_back({where(node.source()), std::move(key), std::move(cause), std::move(cure)});
+  void add_error(const toml::node& node, std::string key, std::string cause, std::string cure) {
+    out_.errors.push_back({where(node.source()), std::move(key), std::move(cause), std::move(cure)});
   }
 
   void walk(const toml::table& table, const std::string& prefix) {
@@ -80,7 +80,7 @@ class TomlReader {
       } else if (inner != nullptr && std::ranges::count(tables(), path) != 0) {
         walk(*inner, path + ".");
       } else if (path == "zone" && inner != nullptr) {
-        add_fault(node, path, "there is no table [zone]",
+        add_error(node, path, "there is no table [zone]",
                   "write zone = \"eu\" above the first table; the other settings of zones are in [zones]");
       } else if (own != nullptr || path == kRetired) {
         read_value(path, node);
@@ -92,15 +92,15 @@ class TomlReader {
 
   void refuse_unknown(const std::string& path, const toml::node& node) {
     if (!node.is_table() || find_foreign_name(path) != nullptr)
-      return add_fault(node, path, "there is no such key", suggest_setting(path));
+      return add_error(node, path, "there is no such key", suggest_setting(path));
     const auto known = tables();
-    const auto near = closest(path, known);
-    add_fault(
+    const auto near = base::closest(path, known);
+    add_error(
         node, path, "there is no table [" + path + "]",
         near.empty() ? "the tables are " + base::in_words(known) : "did you mean [" + std::string(near) + "]?");
   }
 
-  // None: it has added a fault.
+  // None: it has added an error.
   std::optional<settings::Value> value_of(const std::string& path, const toml::node& node) {
     if (const auto* text = node.as_string()) return text->get();
     if (const auto* number = node.as_integer()) return number->get();
@@ -109,7 +109,7 @@ class TomlReader {
     if (node.is_table()) return Tags{};  // where none is expected
     const auto* list = node.as_array();
     if (list == nullptr || (!list->empty() && !list->is_homogeneous(toml::node_type::string))) {
-      add_fault(node, path, list == nullptr ? "it is read as a date or a time" : "an entry is not a string",
+      add_error(node, path, list == nullptr ? "it is read as a date or a time" : "an entry is not a string",
                 "put it in quotes");
       return std::nullopt;
     }
@@ -128,9 +128,9 @@ class TomlReader {
     }
   }
 
-  // Each table is given by itself, so that each faulty one is named with its line.
+  // Each table is given by itself, so that each invalid one is named with its line.
   void read_table(const std::string& path, const toml::table& table, std::size_t before) {
-    const std::size_t faults = out_.faults.size();
+    const std::size_t errors = out_.errors.size();
     const bool is_service = path == "service";
     settings::Table entries;
     for (const auto& [key, node] : table) {
@@ -145,7 +145,7 @@ class TomlReader {
         entries.push_back({name, where(node.source()), *std::move(value)});
       }
     }
-    if (out_.faults.size() > faults) return;
+    if (out_.errors.size() > errors) return;
     if (!is_service)
       return out_.given.push_back({path, where(table.source()), std::vector<settings::Table>{entries}, before});
     // A service is passed on as JSON, because it has the same reader as one that comes over HTTP.
@@ -172,11 +172,11 @@ class TomlReader {
   }
 
   void refuse_setting_below(const std::string& head, const std::string& name, const toml::node& node) {
-    add_fault(node, name, "it is a setting of the agent, but is below " + head, "write it above the first table");
+    add_error(node, name, "it is a setting of the agent, but is below " + head, "write it above the first table");
   }
 
   // In a table whose keys the user chooses, a text with the name of a setting may be meant, so it is only a
-  // warning. Between braces it is certainly meant. Returns false if it has added a fault.
+  // warning. Between braces it is certainly meant. Returns false if it has added an error.
   bool look_at_free_entry(const std::string& path, const toml::table& table, const std::string& name,
                           const toml::node& node) {
     if (table.is_inline() || !is_of_agent(name, node)) return true;
@@ -197,7 +197,7 @@ class TomlReader {
       const std::string name(key.str());
       if (!look_at_free_entry(path, table, name, node)) continue;
       if (!node.is_string()) {
-        add_fault(node, path + "." + name, "the value is not a string",
+        add_error(node, path + "." + name, "the value is not a string",
                   node.is_table() ? "put a key that has a dot in quotes: \"a.b\" = \"c\"" : "put it in quotes");
         continue;
       }
@@ -216,7 +216,7 @@ Written read_one(const std::string& path) {
   if (!text) {
     Written none;
     none.files = {path};
-    none.faults = {{"--config", "", text.error().cause, text.error().cure}};
+    none.errors = {{"--config", "", text.error().cause, text.error().cure}};
     return none;
   }
   Written out = read_config_text(*text, path);
@@ -262,7 +262,7 @@ void lay_over(Written& all, Written later) {
   const auto append = [](auto& to, auto& from) { std::ranges::move(from, std::back_inserter(to)); };
   append(all.files, later.files);
   append(all.given, later.given);
-  append(all.faults, later.faults);
+  append(all.errors, later.errors);
   append(all.warnings, later.warnings);
   append(all.empty_files, later.empty_files);
   for (auto& [key, where] : later.entries) all.entries[key] = std::move(where);
@@ -280,7 +280,7 @@ Written read_directory(const std::string& path) {
     (name.ends_with(".toml") ? names : others).push_back(name);
   }
   if (error) {
-    all.faults = {{"--config", "", "cannot read the directory " + path + ": " + error.message(),
+    all.errors = {{"--config", "", "cannot read the directory " + path + ": " + error.message(),
                    "check the path and who may read it"}};
     return all;
   }
@@ -307,11 +307,11 @@ Written read_config_text(std::string_view toml, std::string_view name) { return 
 Written read_config_path(const std::string& path) {
   std::error_code error;
   if (fs::is_directory(path, error)) return read_directory(path);
-  Written one = read_one(path);
-  if (!one.empty_files.empty() && one.empty_files.front().why == EmptyFile::Why::empty)
-    one.warnings.push_back(
+  Written file = read_one(path);
+  if (!file.empty_files.empty() && file.empty_files.front().why == EmptyFile::Why::empty)
+    file.warnings.push_back(
         path + " is empty: every setting has its default, except those set by flags or the environment");
-  return one;
+  return file;
 }
 
 }  // namespace hearsay::agent

@@ -21,9 +21,9 @@ inline constexpr std::string_view kRetired = "join_interval";
 struct Written {
   std::vector<std::string> files;  // in order; places in messages begin with these names
   std::vector<Given> given;
-  std::vector<Fault> faults;
+  std::vector<ConfigError> errors;
   std::vector<std::string> warnings;
-  std::vector<std::string> notes;  // not faults, but useful for finding one
+  std::vector<std::string> notes;  // not errors, but useful for finding one
   std::vector<EmptyFile> empty_files;
   std::map<std::string, std::string> entries;  // "tags.role" -> "agent.toml:12"
 };

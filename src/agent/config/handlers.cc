@@ -7,7 +7,6 @@
 #include <array>
 
 #include "agent/handlers/serf_script.h"
-#include "agent/text.h"
 #include "base/listed.h"
 #include "base/words.h"
 #include "hearsay/events.h"
@@ -20,50 +19,51 @@ namespace hearsay::agent {
 namespace {
 
 using settings::Read;
-using settings::to_complaint;
+using settings::to_value_error;
 
 constexpr std::size_t kHandlersMax = 256;
 
 Read check_names(const Handler& handler) {
   if (handler.names.empty())
-    return Complaint{std::string("\"") + name_of(handler.of) + "\" is empty", "\"*\" stands for all"};
+    return ValueError{std::string("\"") + name_of(handler.of) + "\" is empty", "\"*\" stands for all"};
   for (const std::string& name : handler.names) {
     if (name == "*") continue;
-    Read complaint;
-    if (handler.of == Handler::Of::event) complaint = to_complaint(fault_of_event_name(name));
-    if (handler.of == Handler::Of::leader) complaint = to_complaint(fault_of_leader_name(name));
-    if (handler.of == Handler::Of::query) complaint = to_complaint(fault_of_query_name(name));
+    Read error;
+    if (handler.of == Handler::Of::event) error = to_value_error(fault_of_event_name(name));
+    if (handler.of == Handler::Of::leader) error = to_value_error(fault_of_leader_name(name));
+    if (handler.of == Handler::Of::query) error = to_value_error(fault_of_query_name(name));
     if (handler.of == Handler::Of::member && std::ranges::find(kMemberWords, name) == kMemberWords.end()) {
-      const auto near = closest(name, kMemberWords);
-      complaint = Complaint{"\"" + name + "\" is not a member change",
-                            near.empty() ? "choose among " + base::in_words(kMemberWords) + ", or \"*\""
-                                         : "did you mean \"" + std::string(near) + "\"?"};
+      const auto near = base::closest(name, kMemberWords);
+      error = ValueError{"\"" + name + "\" is not a member change",
+                         near.empty() ? "choose among " + base::in_words(kMemberWords) + ", or \"*\""
+                                      : "did you mean \"" + std::string(near) + "\"?"};
     }
     if (handler.of == Handler::Of::rollout && !name.ends_with('/') && !name.ends_with('*'))
-      complaint = Complaint{"\"" + name + "\" is not a prefix", "end it with a slash"};
-    if (complaint) return complaint;
+      error = ValueError{"\"" + name + "\" is not a prefix", "end it with a slash"};
+    if (error) return error;
   }
   return std::nullopt;
 }
 
 Read check_program(const std::vector<std::string>& run) {
   if (run.empty() || run.front().empty())
-    return Complaint{"it does not say what to run", "add for example run = [\"/usr/local/bin/deploy\", \"--now\"]"};
+    return ValueError{"it does not say what to run",
+                      "add for example run = [\"/usr/local/bin/deploy\", \"--now\"]"};
   const std::string& program = run.front();
   if (program.front() != '/') {
-    return Complaint{"\"" + program + "\" is not an absolute path", "write for example \"/usr/local/bin/" +
-                                                                        program.substr(program.rfind('/') + 1) +
-                                                                        "\"; no shell looks for it"};
+    return ValueError{"\"" + program + "\" is not an absolute path", "write for example \"/usr/local/bin/" +
+                                                                         program.substr(program.rfind('/') + 1) +
+                                                                         "\"; no shell looks for it"};
   }
   struct stat status {};
   if (::stat(program.c_str(), &status) != 0) {
     const bool has_words = program.find(' ') != std::string::npos;
-    return Complaint{"there is no program " + program,
-                     has_words ? "no shell splits it: write run = [\"PROGRAM\", \"ARGUMENT\"]" : "check the path"};
+    return ValueError{"there is no program " + program,
+                      has_words ? "no shell splits it: write run = [\"PROGRAM\", \"ARGUMENT\"]" : "check the path"};
   }
-  if (!S_ISREG(status.st_mode)) return Complaint{program + " is not a program", "check the path"};
+  if (!S_ISREG(status.st_mode)) return ValueError{program + " is not a program", "check the path"};
   if (::access(program.c_str(), X_OK) != 0)
-    return Complaint{program + " may not be run by this user", "chmod +x " + program};
+    return ValueError{program + " may not be run by this user", "chmod +x " + program};
   return std::nullopt;
 }
 
@@ -165,22 +165,22 @@ struct HandlerForm {
     take_serf_spelling(handler);
     handler.keeps_children = children == "keep";
     if (kinds.empty())
-      return Complaint{"it does not say on what",
-                       "add event = \"NAME\", query = \"NAME\", member = [\"failed\"], zone = \"*\", leader = "
-                       "\"NAME\" or kv = \"app/\""};
-    if (kinds.size() > 1) return Complaint{"it has " + base::in_words(kinds), "write an [[on]] for each"};
+      return ValueError{"it does not say on what",
+                        "add event = \"NAME\", query = \"NAME\", member = [\"failed\"], zone = \"*\", leader = "
+                        "\"NAME\" or kv = \"app/\""};
+    if (kinds.size() > 1) return ValueError{"it has " + base::in_words(kinds), "write an [[on]] for each"};
     if (handler.of == Handler::Of::event && !handler.from.empty())
-      return Complaint{"\"from\" does not go with \"event\": events do not say who fired them", "remove it"};
+      return ValueError{"\"from\" does not go with \"event\": events do not say who fired them", "remove it"};
     if (handler.of == Handler::Of::kv && !handler.from.empty())
-      return Complaint{"\"from\" does not go with \"kv\": several may have written", "remove it"};
+      return ValueError{"\"from\" does not go with \"kv\": several may have written", "remove it"};
     if (handler.of == Handler::Of::zone && !handler.from.empty())
-      return Complaint{"\"from\" does not go with \"zone\": it is about all members of a zone", "remove it"};
+      return ValueError{"\"from\" does not go with \"zone\": it is about all members of a zone", "remove it"};
     if (handler.of == Handler::Of::rollout && !handler.from.empty())
-      return Complaint{"\"from\" does not go with \"rollout\": it is about all members", "remove it"};
+      return ValueError{"\"from\" does not go with \"rollout\": it is about all members", "remove it"};
     if (handler.queue.empty() && find_key(table, "queue") != nullptr)
-      return Complaint{"the queue is empty", "write for example queue = \"deploy\", or leave it out"};
-    if (auto complaint = check_names(handler)) return complaint;
-    if (auto complaint = check_program(handler.run)) return complaint;
+      return ValueError{"the queue is empty", "write for example queue = \"deploy\", or leave it out"};
+    if (auto error = check_names(handler)) return error;
+    if (auto error = check_program(handler.run)) return error;
     for (const auto& [key, names] : {std::pair(kinds.front(), handler.names), {"from", handler.from}}) {
       for (const std::string& name : names) {
         if (const std::string meant = meant_by(key, name); !meant.empty())

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <boost/json/value.hpp>
+#include <charconv>
 #include <cstdint>
 #include <string>
+#include <system_error>
 #include <utility>
 #include <vector>
 
-#include "agent/text.h"
+#include "agent/config/go_strings.h"
 #include "runtime/disk/json.h"
 
 namespace hearsay::agent {
@@ -15,9 +17,11 @@ namespace {
 
 namespace json = boost::json;
 
+constexpr std::size_t kHclWarningsMax = 100;
+
 class HclParser {
  public:
-  explicit HclParser(std::string_view text) : text_(text) {}
+  HclParser(std::string_view text, std::vector<std::string>* warnings) : text_(text), warnings_(warnings) {}
 
   // At depth 0 it ends with the text, and otherwise with a brace.
   Result<json::value> read_body(std::size_t depth) {
@@ -72,8 +76,23 @@ class HclParser {
     }
   }
 
+  std::string line_of(std::size_t where) const {
+    return "line " + std::to_string(std::ranges::count(text_.substr(0, where), '\n') + 1) + ": ";
+  }
+
+  void warn(std::size_t where, const std::string& text) {
+    if (warnings_ != nullptr && warnings_->size() < kHclWarningsMax) warnings_->push_back(line_of(where) + text);
+  }
+
+  bool is_at_label() const {
+    HclParser ahead = *this;
+    if (ahead.take_word().empty()) return rest().starts_with('"');
+    ahead.skip_blanks();
+    return ahead.rest().starts_with('{');
+  }
+
   Failure<Error> refuse(std::size_t where, const std::string& cause, const char* cure) const {
-    const std::string line = "line " + std::to_string(std::ranges::count(text_.substr(0, where), '\n') + 1) + ": ";
+    const std::string line = line_of(where);
     if (text_.substr(where).starts_with("/*"))
       return fail(Errc::invalid_argument, line + "this comment is never closed", "add the missing */");
     return fail(Errc::invalid_argument, line + cause, cure);
@@ -87,7 +106,7 @@ class HclParser {
     if (key.empty()) return refuse(begin, "a name was expected", "write NAME = VALUE, or NAME { ... }");
     skip_blanks();
     // `a "b" { ... }` is short for `a { b { ... } }`.
-    if (rest().starts_with('"') && depth < disk::kJsonDepthMax) {
+    if (is_at_label() && depth < disk::kJsonDepthMax) {
       json::value& outer = body[key];
       if (outer.is_null()) outer.emplace_object();
       if (outer.is_object()) return read_entry(depth + 1, outer.get_object());
@@ -101,10 +120,15 @@ class HclParser {
       before = *std::move(value);
       return {};
     }
-    if (!value->is_object() || !before.is_structured())
-      return refuse(begin, "the key \"" + key + "\" appears a second time", "keep one of them");
+    // As in Consul, blocks and lists add up, and any other value replaces the earlier one.
+    if (!value->is_structured() || !before.is_structured()) {
+      warn(begin, "the key \"" + key + "\" appears a second time; as in Consul, the last one counts");
+      before = *std::move(value);
+      return {};
+    }
     if (before.is_object()) before = json::array(1, before);
-    before.get_array().push_back(*std::move(value));
+    if (value->is_object()) *value = json::array(1, *value);
+    for (json::value& item : value->get_array()) before.get_array().push_back(std::move(item));
     return {};
   }
 
@@ -119,15 +143,33 @@ class HclParser {
     if (rest().starts_with('"')) return read_string();
     const std::string_view word = take_word();
     if (word == "true" || word == "false") return json::value(word == "true");
-    const auto number = to_number<std::int64_t>(word);
-    if (!number) {
-      return refuse(begin, "a string, a whole number, true, false, a list or a block was expected",
+    return read_number(word, begin);
+  }
+
+  Result<json::value> read_number(std::string_view word, std::size_t begin) {
+    const bool is_hex = word.starts_with("0x") || word.starts_with("0X");
+    const bool is_octal = !is_hex && word.size() > 1 && word.front() == '0';
+    const char* const last = word.data() + word.size();
+    // Other settings of Consul's agent, such as its rate limits, have fractions.
+    if (double fraction = 0;
+        word.find('.') != std::string_view::npos && std::from_chars(word.data(), last, fraction).ptr == last)
+      return json::value(fraction);
+    std::int64_t number = 0;
+    const auto [end, error] = std::from_chars(word.data() + (is_hex ? 2 : 0), last, number,
+                                              is_hex     ? 16
+                                              : is_octal ? 8
+                                                         : 10);
+    if (is_octal && end != last)
+      return refuse(begin, std::string(word) + " is not an octal number",
+                    "remove the leading zeros, or put text in quotes");
+    if (error != std::errc() || end != last) {
+      return refuse(begin, "a string, a number, true, false, a list or a block was expected",
                     "put text in straight double quotes (\"); variables and functions are not supported");
     }
-    if (word.size() > 1 && word.front() == '0')
-      return refuse(begin, "Consul would read " + std::string(word) + " as an octal number",
-                    "remove the leading zeros");
-    return json::value(*number);
+    if (is_octal)
+      warn(begin,
+           "as in Consul, " + std::string(word) + " is an octal number, and means " + std::to_string(number));
+    return json::value(number);
   }
 
   Result<json::value> read_list(std::size_t depth) {
@@ -142,16 +184,13 @@ class HclParser {
     return json::value(std::move(list));
   }
 
-  // Strings have the escapes of JSON.
   Result<json::value> read_string() {
     const std::size_t begin = at_;
-    std::size_t end = 1;
-    while (end < rest().size() && rest()[end] != '"' && rest()[end] != '\n') end += rest()[end] == '\\' ? 2U : 1U;
-    if (end >= rest().size() || rest()[end] != '"')
-      return refuse(begin, "this string is never closed", "add the missing \"");
-    if (auto parsed = disk::parse_json(take_until(end + 1))) return parsed;
-    return refuse(begin, "this string has a control character or an unknown escape",
-                  R"(write \\ for a backslash, and \t for a tab)");
+    const HclString string = read_hcl_string(rest());
+    if (string.bytes == 0) return refuse(begin, "this string is never closed", "add the missing \"");
+    at_ += string.bytes;
+    if (auto parsed = disk::parse_json(string.json)) return parsed;
+    return refuse(begin, "this string has an unknown escape", R"(write \\ for a backslash)");
   }
 
   // With "<<-", all lines lose the indentation of the closing word, provided that they all have it.
@@ -170,24 +209,26 @@ class HclParser {
         continue;
       }
       const bool strips =
-          is_indented && std::ranges::all_of(lines, [&](auto one) { return one.starts_with(indent); });
+          is_indented && std::ranges::all_of(lines, [&](auto indented) { return indented.starts_with(indent); });
       std::string text;
-      for (const std::string_view one : lines) text.append(one.substr(strips ? indent.size() : 0)).push_back('\n');
+      for (const std::string_view content : lines)
+        text.append(content.substr(strips ? indent.size() : 0)).push_back('\n');
       return json::value(text);
     }
     return refuse(begin, "this heredoc is never closed", "end it with its word, alone on a line");
   }
 
   std::string_view text_;
+  std::vector<std::string>* warnings_;  // may be null
   std::size_t at_ = 0;
 };
 
 }  // namespace
 
-Result<json::value> parse_hcl(std::string_view text) {
+Result<json::value> parse_hcl(std::string_view text, std::vector<std::string>* warnings) {
   if (disk::clean_text(text) != text || text.find('\0') != std::string_view::npos)
     return fail(Errc::invalid_argument, "the file is in another encoding, such as UTF-16", "save it as UTF-8");
-  return HclParser(text).read_body(0);
+  return HclParser(text, warnings).read_body(0);
 }
 
 }  // namespace hearsay::agent

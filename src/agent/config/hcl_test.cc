@@ -39,13 +39,24 @@ TEST(Hcl, blocks_lists_comments_and_heredocs_are_read_with_either_line_end) {
   }
 }
 
+TEST(Hcl, strings_have_the_escapes_of_go) {
+  const std::pair<std::string, std::string> cases[] = {{R"(\x41\101\x22)", R"(AA\")"},
+                                                       {"a\tb\\a", R"(a\tb\u0007)"},
+                                                       {R"(\U0001F600\ud83d\ude00)", "😀😀"},
+                                                       {"${a", "${a"},
+                                                       {R"(\xc3\xa4)", "ä"},
+                                                       {R"(${a "b"} {)", R"(${a \"b\"} {)"},
+                                                       {R"(\ud800\\ud800)", "\xef\xbf\xbd\\\\ud800"}};
+  for (const auto& [hcl, json] : cases) EXPECT_EQ(hcl_as_json("a = \"" + hcl + "\""), "{\"a\":\"" + json + "\"}");
+}
+
 TEST(Hcl, an_error_names_its_line) {
   const std::pair<std::string, const char*> cases[] = {{"b {\n\n", "block is never closed"},
                                                        {"b = \"x\n\"", "string is never closed"},
                                                        {"/* x\n", "comment is never closed"},
                                                        {"b = <<E\nx\n", "heredoc is never closed"},
-                                                       {"a = 2", "a second time"},
-                                                       {"b = 0443", "octal"},
+
+                                                       {"b = 0080", "octal"},
                                                        {"b = var.x", "a string"},
                                                        {"b \"label\"", "neither"},
                                                        {"b = [1 2]", "comma"},
@@ -67,6 +78,13 @@ TEST(Hcl, a_damaged_file_is_read_or_refused_with_a_line) {
     }
     ASSERT_THAT(hcl_as_json(text), testing::AnyOf(testing::StartsWith("{"), testing::StartsWith("line "))) << text;
   }
+}
+
+TEST(Hcl, repeated_keys_and_octal_numbers_mean_what_they_mean_in_consul) {
+  std::vector<std::string> warnings;
+  EXPECT_EQ(parse_hcl("a = 1 a = 0443 b = [1] b = [0x50] c d {}", &warnings).value(),
+            parse_hcl("a = 291 b = [1, 80] c { d {} }").value());
+  EXPECT_THAT(warnings, testing::ElementsAre(testing::HasSubstr("octal"), testing::HasSubstr("second time")));
 }
 
 TEST(Hcl, a_label_names_an_inner_block) {

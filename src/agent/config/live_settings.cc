@@ -7,7 +7,7 @@
 #include "agent/config/secrets.h"
 #include "agent/config/servers.h"
 #include "agent/config/settings.h"
-#include "agent/text.h"
+#include "api/text.h"
 #include "base/types/zone_tags.h"
 #include "hearsay/keys.h"
 
@@ -19,6 +19,75 @@ constexpr const char* kSources[] = {"file", "environment", "flag"};
 std::optional<std::string> value_of(const Tags& tags, const std::string& key) {
   const auto found = tags.find(key);
   return found == tags.end() ? std::nullopt : std::optional(found->second);
+}
+
+// A file that had settings and is empty now is probably being written. Applying it would reset them all.
+void refuse_emptied_file(const AgentConfig& running, Loaded& loaded) {
+  const auto had_settings = [&](const EmptyFile& file) {
+    return std::ranges::any_of(running.places,
+                               [&](const auto& place) { return place.second.starts_with(file.error.where); });
+  };
+  if (const auto lost = std::ranges::find_if(loaded.empty_files, had_settings); lost != loaded.empty_files.end())
+    loaded.errors = {lost->error};
+}
+
+// A certificate that works is not replaced by one that clients refuse.
+void refuse_worse_certificate(const AgentConfig& running, Loaded& loaded) {
+  if (running.certificate && !flaw_of_certificate(running, api::wall_now())) {
+    if (auto flaw = flaw_of_certificate(loaded.config, api::wall_now())) loaded.errors.push_back(*std::move(flaw));
+  }
+}
+
+// A setting that needs a restart keeps its value and its source, so that the agent shows what is in force.
+void take_reloadable_settings(AgentConfig& loaded, AgentConfig& next, Reloaded& result) {
+  const settings::Settings rows = agent_settings(next);
+  const settings::Settings wanted = agent_settings(loaded);
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    const std::string key(rows[i].key);
+    if (rows[i].show() != wanted[i].show() || rows[i].secret() != wanted[i].secret())
+      (rows[i].reloads ? result.changed : result.needs_restart).push_back(key);
+    if (!rows[i].reloads) continue;
+    next.places.erase(key);
+    if (const auto place = loaded.places.find(key); place != loaded.places.end()) next.places[key] = place->second;
+  }
+  copy_reloadable(wanted, rows);
+}
+
+// A setting that names a file stays the same when the file changes, so the contents are compared as well.
+void take_contents_of_files(const AgentConfig& running, const AgentConfig& loaded, AgentConfig& next,
+                            Reloaded& result) {
+  if (running.access != loaded.access) result.changed.emplace_back("the tokens");
+  if (running.roles != loaded.roles && std::ranges::count(result.changed, "access_role") == 0)
+    result.changed.emplace_back("the tokens or users of a role");
+  if (running.services_of_files != loaded.services_of_files || running.checks_of_files != loaded.checks_of_files)
+    result.changed.emplace_back("the files of services");
+  next.services_of_files = loaded.services_of_files;
+  next.checks_of_files = loaded.checks_of_files;
+  next.access = loaded.access;
+  // Ports with TLS stay open until a restart, so they keep their certificate if the configuration has none.
+  if (running.certificate && loaded.certificate) {
+    if (running.certificate != loaded.certificate) result.changed.emplace_back("the certificate");
+    next.certificate = loaded.certificate;
+  }
+}
+
+// None if keyring_file names another file now, because that setting needs a restart.
+std::vector<Bytes> keys_to_reload(const AgentConfig& running, const AgentConfig& loaded) {
+  const bool is_same_file = !running.keyring_file.empty() && running.keyring_file == loaded.keyring_file;
+  return is_same_file ? loaded.node.crypto.keys : std::vector<Bytes>();
+}
+
+// The other settings are in force by now, so a refused keyring is only a warning.
+void apply_keyring(Cluster& cluster, std::vector<Bytes> keys, Reloaded result,
+                   const LiveSettings::ReloadDone& done) {
+  if (keys.empty()) return done(result);
+  cluster.ask(TakeKeys{std::move(keys)},
+              [result = std::move(result), done](const Result<TakeKeys::Answer>& keyring) mutable {
+                if (!keyring)
+                  result.warnings.push_back("the keyring file is not applied: " + describe(keyring.error()));
+                if (keyring && keyring->changed) result.changed.emplace_back("the keys in keyring_file");
+                done(result);
+              });
 }
 
 }  // namespace
@@ -50,7 +119,7 @@ std::size_t LiveSettings::restore(const std::optional<disk::SavedTags>& saved) {
   changed_tags_ = keep_changed_tags(last, config_.node.tags);
   if (!changed_tags_) return 0;
   const std::size_t dropped = std::erase_if(changed_tags_->tags, [this](const auto& tag) {
-    return fault_of_published(tag.first, tag.second, config_).has_value();
+    return validate_published(tag.first, tag.second, config_).has_value();
   });
   config_.node.tags = changed_tags_->tags;
   return dropped;
@@ -66,18 +135,18 @@ std::vector<SettingInForce> LiveSettings::all() const {
   AgentConfig shown = without_secrets(config_);
   std::vector<SettingInForce> out;
   for (const settings::Setting& setting : agent_settings(shown)) {
-    SettingInForce one{std::string(setting.key), setting.show(), "default", {}, setting.reloads};
-    if (!setting.secret().empty()) one.value = "# set, and not shown";
-    const auto place = config_.places.find(one.key);
+    SettingInForce in_force{std::string(setting.key), setting.show(), "default", {}, setting.reloads};
+    if (!setting.secret().empty()) in_force.value = "# set, and not shown";
+    const auto place = config_.places.find(in_force.key);
     if (setting.key == "tags" && changed_tags_) {
-      one.source = "run time";
+      in_force.source = "run time";
     } else if (place != config_.places.end()) {
-      one.source = kSources[static_cast<std::size_t>(origin_of(place->second))];
-      one.where = place->second;
-    } else if (find_setting(one.key)->value != find_key(all_settings(config_.profile), one.key)->value) {
-      one.source = "profile";
+      in_force.source = kSources[static_cast<std::size_t>(origin_of(place->second))];
+      in_force.where = place->second;
+    } else if (find_setting(in_force.key)->value != find_key(all_settings(config_.profile), in_force.key)->value) {
+      in_force.source = "profile";
     }
-    out.push_back(std::move(one));
+    out.push_back(std::move(in_force));
   }
   return out;
 }
@@ -104,15 +173,15 @@ void LiveSettings::put_in_force(AgentConfig next, std::optional<disk::SavedTags>
 
 void LiveSettings::change_tags(const TagChange& change, std::function<void(Result<void>)> done) {
   for (const auto& [name, value] : change.set) {
-    if (auto fault = fault_of_published(name, value, config_)) return done(Failure(*std::move(fault)));
+    if (auto error = validate_published(name, value, config_)) return done(Failure(*std::move(error)));
   }
   // Only the node knows the keys that were installed since the start.
-  if (auto fault = cluster_ == nullptr ? std::nullopt : fault_of_published(change.set, *cluster_))
-    return done(Failure(*std::move(fault)));
+  if (auto error = cluster_ == nullptr ? std::nullopt : validate_published(change.set, *cluster_))
+    return done(Failure(*std::move(error)));
   AgentConfig next = config_;
   next.node.tags = with_changes(change.replace ? Tags() : next.node.tags, change.set, change.remove);
-  if (const auto complaint = tags_complaint(next.node.tags); !complaint.empty()) {
-    return done(fail(Errc::too_large, complaint,
+  if (const auto error = tags_complaint(next.node.tags); !error.empty()) {
+    return done(fail(Errc::too_large, error,
                      "use at most " + std::to_string(kMetaBytesMax) + " bytes; nothing was changed"));
   }
   if (!begin()) return done(fail(Errc::wrong_state, "another change of the settings is under way", "try again"));
@@ -137,7 +206,7 @@ void LiveSettings::reload(ReloadDone done) {
       done(result);
       if (asked_again_.empty()) return;
       reload([waiting = std::exchange(asked_again_, {})](const Result<Reloaded>& again) {
-        for (const auto& one : waiting) one(again);
+        for (const auto& setting : waiting) setting(again);
       });
     });
   });
@@ -146,20 +215,12 @@ void LiveSettings::reload(ReloadDone done) {
 void LiveSettings::apply_loaded(Result<Loaded> read, ReloadDone done) {
   if (!read) return done(Failure(read.error()));
   Loaded loaded = *std::move(read);
-  const auto had_settings = [&](const EmptyFile& file) {
-    return std::ranges::any_of(config_.places,
-                               [&](const auto& place) { return place.second.starts_with(file.fault.where); });
-  };
-  if (const auto lost = std::ranges::find_if(loaded.empty_files, had_settings); lost != loaded.empty_files.end())
-    loaded.faults = {lost->fault};
-  // A certificate that works is not replaced by one that clients refuse.
-  if (config_.certificate && !flaw_of_certificate(config_, wall_now())) {
-    if (auto flaw = flaw_of_certificate(loaded.config, wall_now())) loaded.faults.push_back(*std::move(flaw));
-  }
+  refuse_emptied_file(config_, loaded);
+  refuse_worse_certificate(config_, loaded);
   Reloaded result;
   result.warnings = std::move(loaded.warnings);
-  if (!loaded.faults.empty()) {
-    result.faults = std::move(loaded.faults);
+  if (!loaded.errors.empty()) {
+    result.errors = std::move(loaded.errors);
     return done(std::move(result));
   }
   if (!begin()) return done(fail(Errc::wrong_state, "another change of the settings is under way", "try again"));
@@ -167,45 +228,14 @@ void LiveSettings::apply_loaded(Result<Loaded> read, ReloadDone done) {
   if (changed_tags_) changed_tags = keep_changed_tags(*changed_tags_, loaded.config.node.tags);
   if (changed_tags) loaded.config.node.tags = changed_tags->tags;
   AgentConfig next = config_;
-  const settings::Settings rows = agent_settings(next);
-  const settings::Settings wanted = agent_settings(loaded.config);
-  for (std::size_t i = 0; i < rows.size(); ++i) {
-    const std::string key(rows[i].key);
-    if (rows[i].show() != wanted[i].show() || rows[i].secret() != wanted[i].secret())
-      (rows[i].reloads ? result.changed : result.needs_restart).push_back(key);
-    if (!rows[i].reloads) continue;
-    next.places.erase(key);
-    if (const auto place = loaded.config.places.find(key); place != loaded.config.places.end())
-      next.places[key] = place->second;
-  }
-  copy_reloadable(wanted, rows);
-  if (config_.access != loaded.config.access) result.changed.emplace_back("the tokens");
-  if (config_.roles != loaded.config.roles && std::ranges::count(result.changed, "access_role") == 0)
-    result.changed.emplace_back("the tokens or users of a role");
-  if (config_.services_of_files != loaded.config.services_of_files ||
-      config_.member_checks_of_files != loaded.config.member_checks_of_files)
-    result.changed.emplace_back("the files of services");
-  next.services_of_files = loaded.config.services_of_files;
-  next.member_checks_of_files = loaded.config.member_checks_of_files;
-  next.access = loaded.config.access;
-  // Ports with TLS stay open until a restart, so they keep their certificate if the configuration has none.
-  if (config_.certificate && loaded.config.certificate) {
-    if (config_.certificate != loaded.config.certificate) result.changed.emplace_back("the certificate");
-    next.certificate = loaded.config.certificate;
-  }
-  const bool same_file = !config_.keyring_file.empty() && config_.keyring_file == loaded.config.keyring_file;
-  TakeKeys keys{same_file ? loaded.config.node.crypto.keys : std::vector<Bytes>()};
+  take_reloadable_settings(loaded.config, next, result);
+  take_contents_of_files(config_, loaded.config, next, result);
+  // The keyring comes last, so that a reload that the node refuses changes nothing.
   put_in_force(std::move(next), std::move(changed_tags),
-               [this, keys = std::move(keys), result = std::move(result),
+               [this, keys = keys_to_reload(config_, loaded.config), result = std::move(result),
                 done = std::move(done)](const Result<void>& taken) mutable {
                  if (!taken) return done(Failure(taken.error()));
-                 if (keys.keys.empty()) return done(result);
-                 cluster_->ask(std::move(keys), [result, done](const Result<TakeKeys::Answer>& keyring) mutable {
-                   if (!keyring)
-                     result.warnings.push_back("the keyring file is not applied: " + describe(keyring.error()));
-                   if (keyring && keyring->changed) result.changed.emplace_back("the keys in keyring_file");
-                   done(result);
-                 });
+                 apply_keyring(*cluster_, std::move(keys), std::move(result), done);
                });
 }
 

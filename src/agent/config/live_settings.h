@@ -1,7 +1,7 @@
 // The settings in force: their values, their sources, and their changes while the agent runs.
 //
 // There are two ways to change them. A reload reads the configuration again, and applies all changes that a running
-// agent can make, or none if there is a fault. It also names settings that need a restart. And `hearsay tags`
+// agent can make, or none if there is an error. It also names settings that need a restart. And `hearsay tags`
 // changes this member's tags. Such a tag stays in force after reloads, and with a data directory after restarts,
 // until the configuration itself changes that tag.
 #pragma once
@@ -28,9 +28,9 @@ struct TagChange {
   std::vector<std::string> remove;
 };
 
-// The result of a reload. If there are faults, nothing was changed.
+// The result of a reload. If there are errors, nothing was changed.
 struct Reloaded {
-  std::vector<Fault> faults;
+  std::vector<ConfigError> errors;
   std::vector<std::string> changed;        // keys with new values in force
   std::vector<std::string> needs_restart;  // keys whose new values need a restart
   std::vector<std::string> warnings;

@@ -76,7 +76,7 @@ class LiveSettingsTest : public testing::Test {
   }
   SettingInForce setting(std::string_view key) const {
     const auto all = live_->all();
-    return *std::find_if(all.begin(), all.end(), [&](const auto& one) { return one.key == key; });
+    return *std::find_if(all.begin(), all.end(), [&](const auto& setting) { return setting.key == key; });
   }
 
   std::string file_;
@@ -102,7 +102,7 @@ members_max = 77
 streams_max = 5
 )";
   const auto result = reload();
-  EXPECT_THAT(result.faults, IsEmpty());
+  EXPECT_THAT(result.errors, IsEmpty());
   EXPECT_THAT(result.changed,
               ElementsAre("join", "tags", "allow", "log_level", "swim.suspicion_mult", "limits.members_max"));
   EXPECT_THAT(result.needs_restart, ElementsAre("bind", "limits.streams_max"));
@@ -183,10 +183,10 @@ std::optional<Loaded> with_other_value(const settings::Description& setting) {
     Loaded loaded = load_config_text(std::string(setting.key) + " = " + value, "a.toml", {});
     const bool differs = value_in(setting, loaded.config) != value_in(setting, before);
     // One key alone cannot have a certificate or a data directory, too.
-    std::erase_if(loaded.faults, [](const Fault& fault) {
-      return fault.cause.starts_with("TLS needs") || fault.cause.starts_with("without a data directory");
+    std::erase_if(loaded.errors, [](const ConfigError& error) {
+      return error.cause.starts_with("TLS needs") || error.cause.starts_with("without a data directory");
     });
-    if (loaded.faults.empty() && differs) return loaded;
+    if (loaded.errors.empty() && differs) return loaded;
   }
   return std::nullopt;
 }
@@ -219,10 +219,10 @@ TEST_F(LiveSettingsTest, a_pipe_that_was_read_before_takes_nothing_away) {
   Loaded empty = load_config_text("", "a.toml", {});
   empty.empty_files = {{EmptyFile::Why::read_before, {"a.toml", "", "a pipe", ""}}};
   restart(live_->config(), empty);
-  EXPECT_EQ(reload().faults.at(0).cause, "a pipe");
+  EXPECT_EQ(reload().errors.at(0).cause, "a pipe");
   EXPECT_THAT(live_->tags(), ElementsAre(Pair("role", "db")));
   restart(empty.config, empty);
-  EXPECT_THAT(reload().faults, IsEmpty()) << "it was empty from the beginning";
+  EXPECT_THAT(reload().errors, IsEmpty()) << "it was empty from the beginning";
 }
 
 TEST_F(LiveSettingsTest, a_client_that_asks_during_a_reload_gets_what_is_read_after_it) {
@@ -264,11 +264,11 @@ TEST_F(LiveSettingsTest, a_profile_changes_its_timings) {
   EXPECT_EQ(setting("swim.probe_interval").source, "profile");
 }
 
-TEST_F(LiveSettingsTest, a_bad_file_changes_nothing_and_all_faults_are_told) {
+TEST_F(LiveSettingsTest, a_bad_file_changes_nothing_and_all_errors_are_told) {
   start("[tags]\nrole = \"db\"");
   file_ = "nmae = \"x\"\nlog_level = \"loud\"\n[tags]\nrole = \"web\"";
   const auto result = reload();
-  EXPECT_EQ(result.faults.size(), 2u);
+  EXPECT_EQ(result.errors.size(), 2u);
   EXPECT_THAT(result.changed, IsEmpty());
   EXPECT_EQ(cluster_.asked, 0);
   EXPECT_THAT(live_->tags(), ElementsAre(Pair("role", "db")));

@@ -50,7 +50,7 @@ bool looks_like_key(std::string_view text) {
   return key && (key->size() == 16 || key->size() == 24 || key->size() == 32);
 }
 
-std::optional<Error> fault_of_texts(const std::vector<std::string_view>& texts, const Services& node) {
+std::optional<Error> validate_texts(const std::vector<std::string_view>& texts, const Services& node) {
   if (texts.empty()) return std::nullopt;
   const std::vector<Bytes> keys = node.read(engine::ReadSecrets{}).keys;
   if (std::ranges::none_of(texts, [&](std::string_view text) { return has_one_of(keys, text); }))
@@ -71,11 +71,11 @@ void add_texts(const std::vector<CheckResult>& checks, std::vector<std::string_v
 
 }  // namespace
 
-std::optional<Error> fault_of_published(const Tags& tags, const Services& node) {
-  return fault_of_texts(texts_in(tags), node);
+std::optional<Error> validate_published(const Tags& tags, const Services& node) {
+  return validate_texts(texts_in(tags), node);
 }
 
-std::optional<Error> fault_of_published(const std::any& command, const Services& node) {
+std::optional<Error> validate_published(const std::any& command, const Services& node) {
   std::vector<std::string_view> texts;
   if (const auto* service = std::any_cast<RegisterService>(&command)) {
     texts = texts_in(service->instance.meta);
@@ -90,10 +90,10 @@ std::optional<Error> fault_of_published(const std::any& command, const Services&
       if (write.value) texts.insert(texts.end(), {write.key, *write.value});
     }
   }
-  return fault_of_texts(texts, node);
+  return validate_texts(texts, node);
 }
 
-std::optional<Error> fault_of_published(std::string_view name, std::string_view value, const AgentConfig& config) {
+std::optional<Error> validate_published(std::string_view name, std::string_view value, const AgentConfig& config) {
   const settings::Description* setting = find_secret_setting(name);
   // `encrypt = "true"` is a harmless tag, but any text can be the key of Serf's RPC.
   if (setting != nullptr && (setting->key == "encrypt" ? looks_like_key(value) : !value.empty())) {
@@ -112,7 +112,7 @@ std::optional<Error> fault_of_published(std::string_view name, std::string_view 
 void refuse_published_keys(Loaded& loaded) {
   const AgentConfig& config = loaded.config;
   const auto look = [&](const std::string& key, std::string_view name, std::string_view value) {
-    if (const auto fault = fault_of_published(name, value, config)) loaded.refuse(key, fault->cause, fault->cure);
+    if (const auto error = validate_published(name, value, config)) loaded.refuse(key, error->cause, error->cure);
   };
   for (const auto& [name, value] : config.node.tags)
     look(std::ranges::count(config.tags_of_file, name) == 0 ? "tags" : "tags_file", name, value);

@@ -15,13 +15,13 @@ namespace hearsay::agent {
 
 // Why this entry must not be published: it has one of this agent's keys or tokens, or it is named like a secret
 // setting and has such a value. The error does not repeat the secret.
-std::optional<Error> fault_of_published(std::string_view name, std::string_view value, const AgentConfig& config);
+std::optional<Error> validate_published(std::string_view name, std::string_view value, const AgentConfig& config);
 
 // The same for the keys that the node has now, and all that a command of a service would publish.
-std::optional<Error> fault_of_published(const Tags& tags, const Services& node);
-std::optional<Error> fault_of_published(const std::any& command, const Services& node);
+std::optional<Error> validate_published(const Tags& tags, const Services& node);
+std::optional<Error> validate_published(const std::any& command, const Services& node);
 
-// Adds a fault for each such entry of the configuration's tables.
+// Adds an error for each such entry of the configuration's tables.
 void refuse_published_keys(Loaded& loaded);
 
 }  // namespace hearsay::agent

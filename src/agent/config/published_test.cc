@@ -9,11 +9,11 @@ using testing::HasSubstr;
 
 constexpr char kKeyBeginning[] = "AAECAwQFBgcICQoLDA0ODw";
 
-TEST(Published, a_key_in_any_table_is_a_fault_that_does_not_repeat_it) {
+TEST(Published, a_key_in_any_table_is_an_error_that_does_not_repeat_it) {
   const std::string key = std::string(kKeyBeginning) + "==";
   const auto refused = [](const std::string& text, const std::vector<Given>& flags = {}) {
     const Loaded loaded = load_config_text(text, "a.toml", flags);
-    return loaded.faults.size() == 1 && describe(loaded.faults.front()).find(kKeyBeginning) == std::string::npos;
+    return loaded.errors.size() == 1 && describe(loaded.errors.front()).find(kKeyBeginning) == std::string::npos;
   };
   const std::string line = "encrypt = '" + key + "'\n";
   for (const std::string head :
@@ -35,7 +35,7 @@ TEST(Published, a_key_in_any_table_is_a_fault_that_does_not_repeat_it) {
 TEST(Published, a_tag_with_the_name_of_a_setting_is_a_warning) {
   const Loaded loaded =
       load_config_text("[tags]\nrole = 'a'\ndc = 'b'\nname = 'c'\nencrypt = 'true'", "a.toml", {});
-  EXPECT_THAT(loaded.faults, testing::IsEmpty());
+  EXPECT_THAT(loaded.errors, testing::IsEmpty());
   EXPECT_EQ(loaded.config.node.tags.size(), 4u);
   EXPECT_THAT(loaded.warnings, testing::UnorderedElementsAre(HasSubstr("a.toml:4: name is below [tags]"),
                                                              HasSubstr("a.toml:5: encrypt is below [tags]")));
@@ -47,8 +47,8 @@ TEST(Published, a_tag_with_the_name_of_a_setting_is_a_warning) {
 TEST(Published, a_setting_that_cannot_be_a_tag_is_named) {
   for (const std::string line : {"join = ['a']", "rejoin = false", "swim.health_max = 1"}) {
     const Loaded loaded = load_config_text("[tags]\n" + line, "a.toml", {});
-    ASSERT_EQ(loaded.faults.size(), 1u) << line;
-    EXPECT_THAT(describe(loaded.faults.front()), HasSubstr("below [tags]; write it above the first table"));
+    ASSERT_EQ(loaded.errors.size(), 1u) << line;
+    EXPECT_THAT(describe(loaded.errors.front()), HasSubstr("below [tags]; write it above the first table"));
   }
 }
 

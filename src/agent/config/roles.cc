@@ -13,7 +13,7 @@
 namespace hearsay::agent {
 namespace {
 
-// A name that is not found gives nobody the role. That is no fault: the agent must start while a directory of users
+// A name that is not found gives nobody the role. That is no error: the agent must start while a directory of users
 // is down.
 void find_users(Role& role, const settings::Input& in) {
   static std::mutex mutex;  // these functions return static memory
@@ -45,7 +45,7 @@ void find_users(Role& role, const settings::Input& in) {
   }
 }
 
-// A missing file is no fault either: a reload that failed would leave its token valid.
+// A missing file is no error either: a reload that failed would leave its token valid.
 void read_token_files(Role& role, const settings::Input& in) {
   for (const std::string& path : role.token_files) {
     std::error_code ignored;
@@ -102,25 +102,25 @@ struct RoleForm {
   }
 
   settings::Read add_to(std::vector<Role>& roles, const settings::Table& /*table*/, const settings::Input& in) {
-    using settings::Complaint;
+    using settings::ValueError;
     const auto is_allowed = [](unsigned char c) {
       return (c < 128 && std::isalnum(c) != 0) || c == '-' || c == '_';
     };
     if (role.name.empty() || !std::ranges::all_of(role.name, is_allowed))
-      return Complaint{"it needs a name of letters, digits, - and _", "write for example name = \"web\""};
+      return ValueError{"it needs a name of letters, digits, - and _", "write for example name = \"web\""};
     if (std::ranges::find(roles, role.name, &Role::name) != roles.end())
-      return Complaint{"there is a role " + role.name + " already", "merge the two, or rename one"};
+      return ValueError{"there is a role " + role.name + " already", "merge the two, or rename one"};
     if (read.empty() && write.empty())
-      return Complaint{"it allows nothing", "add for example write = [\"service:web\"]"};
+      return ValueError{"it allows nothing", "add for example write = [\"service:web\"]"};
     for (const std::string& path : role.token_files) {
       if (!path.starts_with('/'))
-        return Complaint{"an entry of token_files is not an absolute path",
-                         "write for example /etc/hearsay/web.token"};
+        return ValueError{"an entry of token_files is not an absolute path",
+                          "write for example /etc/hearsay/web.token"};
     }
     for (const Mode mode : {Mode::read, Mode::write}) {
       for (const std::string& text : mode == Mode::read ? read : write) {
         const auto scope = parse_scope(text, mode);
-        if (!scope) return Complaint{scope.error().cause, scope.error().cure};
+        if (!scope) return ValueError{scope.error().cause, scope.error().cure};
         (mode == Mode::read ? role.read : role.write).push_back(*scope);
       }
     }

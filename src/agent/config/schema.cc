@@ -117,9 +117,9 @@ json::object definition_schemas() {
     schema["description"] = help;
     schema.erase("additionalProperties");
     for (auto& property : schema["properties"].get_object()) {
-      json::object& one = property.value().get_object();
-      one.erase("default");
-      if (one.contains("items")) one["type"] = "array";
+      json::object& definition = property.value().get_object();
+      definition.erase("default");
+      if (definition.contains("items")) definition["type"] = "array";
     }
     return schema;
   };

@@ -26,13 +26,13 @@ TEST(Secrets, output_loses_the_arguments_and_keeps_ordinary_words) {
             "/var/data failed: <hidden> <hidden> <hidden> <hidden>");
 }
 
-TEST(Secrets, faults_of_the_configuration_do_not_repeat_them) {
+TEST(Secrets, errors_of_the_configuration_do_not_repeat_them) {
   for (const char* text : {"serf_rpc_auth = 7654321", "join = ['http://ann:7654321@a/']",
                            "[[on]]\nevent = 'a'\nrun = '/bin/true --password 7654321'",
                            "[[on]]\nevent = 'a'\nrun = 'true --password 7654321'"}) {
     const Loaded loaded = load_config_text(text, "a.toml", {});
-    ASSERT_EQ(loaded.faults.size(), 1u) << text;
-    EXPECT_THAT(describe(loaded.faults.front()), testing::Not(testing::HasSubstr("7654321")));
+    ASSERT_EQ(loaded.errors.size(), 1u) << text;
+    EXPECT_THAT(describe(loaded.errors.front()), testing::Not(testing::HasSubstr("7654321")));
   }
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/text.h"
+#include "api/text.h"
 
 namespace hearsay::agent {
 namespace {
@@ -40,24 +40,23 @@ void read_certificate(Loaded& loaded, WallTime now) {
   }
   auto read = http::Certificate::read(config.tls_cert_file, config.tls_key_file);
   if (!read) {
-    const std::string& cause = read.error().cause;
-    const std::size_t colon = cause.find(": ");
-    return loaded.refuse(cause.substr(0, colon), cause.substr(colon + 2), read.error().cure);
+    const auto& [error, is_about_key] = read.error();
+    return loaded.refuse(is_about_key ? "tls_key_file" : "tls_cert_file", error.cause, error.cure);
   }
   config.certificate = *std::move(read);
-  // No fault: the agent must become a member, also when its clock is wrong.
+  // No error: the agent must become a member, also when its clock is wrong.
   if (const auto flaw = flaw_of_certificate(config, now))
     loaded.warnings.push_back(flaw->cause + "; " + flaw->cure);
 }
 
 }  // namespace
 
-std::optional<Fault> flaw_of_certificate(const AgentConfig& config, WallTime now) {
+std::optional<ConfigError> flaw_of_certificate(const AgentConfig& config, WallTime now) {
   const std::string flaw = config.certificate ? config.certificate->flaw(now) : "";
   if (flaw.empty()) return std::nullopt;
-  return Fault{"", "tls_cert_file",
-               "the certificate in " + config.tls_cert_file + " " + flaw + ", so clients refuse it",
-               "replace it, then `hearsay reload`"};
+  return ConfigError{"", "tls_cert_file",
+                     "the certificate in " + config.tls_cert_file + " " + flaw + ", so clients refuse it",
+                     "replace it, then `hearsay reload`"};
 }
 
 void TlsFigures::fields(Fields& to) const {
@@ -65,7 +64,7 @@ void TlsFigures::fields(Fields& to) const {
   to.number("expiry_timestamp_seconds", seconds, "when the certificate expires, in seconds since 1970");
 }
 
-std::string TlsFigures::line() const { return "the certificate expires at " + time_text(expires); }
+std::string TlsFigures::line() const { return "the certificate expires at " + api::time_text(expires); }
 
 void check_api_settings(Loaded& loaded, WallTime now) {
   const AgentConfig& config = loaded.config;

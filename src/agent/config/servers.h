@@ -6,11 +6,11 @@
 
 namespace hearsay::agent {
 
-// Reads the certificate into the configuration, and adds faults and warnings. REQUIRES: `places` is filled in.
+// Reads the certificate into the configuration, and adds errors and warnings. REQUIRES: `places` is filled in.
 void check_api_settings(Loaded& loaded, WallTime now);
 
 // Why clients refuse the certificate of this configuration; none: they should accept it, or there is none.
-std::optional<Fault> flaw_of_certificate(const AgentConfig& config, WallTime now);
+std::optional<ConfigError> flaw_of_certificate(const AgentConfig& config, WallTime now);
 
 struct TlsFigures {
   static constexpr std::string_view kKind = "tls";

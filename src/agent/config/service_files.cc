@@ -1,5 +1,6 @@
 #include "agent/config/service_files.h"
 
+#include <algorithm>
 #include <boost/json/value.hpp>
 #include <filesystem>
 #include <map>
@@ -7,6 +8,8 @@
 #include <utility>
 
 #include "agent/checks/object_reader.h"
+#include "agent/checks/saved_services.h"
+#include "agent/config/go_strings.h"
 #include "agent/config/hcl.h"
 #include "base/ascii.h"
 #include "base/listed.h"
@@ -18,14 +21,34 @@ namespace {
 
 namespace json = boost::json;
 
-Result<json::value> parse_json_or_hcl(std::string_view text) {
+Result<json::value> parse_json_or_hcl(std::string_view text, std::vector<std::string>& warnings) {
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
-  if (text.find_first_not_of(" \t\r\n") != text.find_first_of("{[") || text.empty()) return parse_hcl(text);
-  auto parsed = disk::parse_json(text);
+  // A template writes this for an empty variable.
+  if (text.substr(0, text.find_last_not_of(" \t\r\n") + 1) == "null") return json::value(json::object());
+  if (text.find_first_not_of(" \t\r\n") != text.find_first_of("{[") || text.empty())
+    return parse_hcl(text, &warnings);
+  const std::string strict = without_lone_surrogates(std::string(text));
+  auto parsed = disk::parse_json(strict);
   if (!parsed) return fail(Errc::invalid_argument, "the file is " + parsed.error().cause, parsed.error().cure);
-  const std::string repeated = disk::describe_repeated_key(text);
-  if (!repeated.empty()) return fail(Errc::invalid_argument, repeated, "keep one of them, or write a list");
+  const std::string repeated = disk::describe_repeated_key(strict);
+  if (!repeated.empty())
+    warnings.push_back(repeated + "; as in Consul, the last one counts, so write a list to keep all");
   return parsed;
+}
+
+// Converters from HCL to JSON write each block as a list of one table, and Consul reads that as the table.
+void unwrap_single_blocks(json::value& value) {
+  if (auto* list = value.if_array()) std::ranges::for_each(*list, unwrap_single_blocks);
+  if (!value.is_object()) return;
+  for (auto& entry : value.get_object()) {
+    json::value& inner = entry.value();
+    unwrap_single_blocks(inner);
+    auto* list = inner.if_array();
+    if (list == nullptr || list->size() != 1 || !list->front().is_object() || list->front().get_object().empty())
+      continue;
+    json::value table = std::move(list->front());
+    inner = std::move(table);
+  }
 }
 
 // One table, or a list of them.
@@ -39,27 +62,34 @@ class ServiceFileReader {
   // `may_have_none`: it may be a file with other settings of Consul's agent.
   Result<void> read(std::string_view text, const std::string& path, bool may_have_none) {
     place_ = path.empty() ? "" : path + ": ";
-    const auto file = parse_json_or_hcl(text);
+    std::vector<std::string> warnings;
+    auto file = parse_json_or_hcl(text, warnings);
+    for (const std::string& warning : warnings) found_.warnings.push_back(place_ + warning);
+    if (file) unwrap_single_blocks(*file);
     const Result<void> done = file ? add_file(*file, may_have_none) : Failure(file.error());
     if (!done) return fail(Errc::invalid_argument, place_ + done.error().cause, done.error().cure);
     return {};
   }
 
   // After all files, because a check may come before its service.
-  Result<ServiceFiles> finish() {
+  Result<ServiceFiles> finish(ChecksOfOthers others) {
+    resolve_repeated_ids();
     for (SeparateCheck& separate : separate_checks_) {
       if (separate.service.empty()) {
         found_.member_checks.push_back(std::move(separate.check));
         continue;
       }
       const auto service = places_.find(separate.service);
-      if (service == places_.end()) {
-        return fail(Errc::invalid_argument,
-                    separate.place + "the check \"" + separate.check.id + "\" names the service \"" +
-                        separate.service + "\", which these files do not define",
-                    "give the directory that has both");
+      if (service != places_.end()) {
+        found_.services[service->second].checks.push_back(std::move(separate.check));
+        continue;
       }
-      found_.services[service->second].checks.push_back(std::move(separate.check));
+      const std::string cause = separate.place + "the check \"" + separate.check.id + "\" names the service \"" +
+                                separate.service + "\", which these files do not define";
+      if (others == ChecksOfOthers::refuse)
+        return fail(Errc::invalid_argument, cause, "give the directory that has both");
+      found_.warnings.push_back(cause + "; it runs only while that service is registered");
+      found_.checks_of_others.emplace_back(std::move(separate.service), std::move(separate.check));
     }
     return std::move(found_);
   }
@@ -112,13 +142,42 @@ class ServiceFileReader {
     if (!read) return Failure(read.error());
     const auto& [service, check] = *read;
     warn_of("check \"" + check.id + "\"", skipped);
+    warn_if_unusable(check);
+    const auto is_replaced = [&](const SeparateCheck& earlier) { return earlier.check.id == read->second.id; };
+    if (!check_owners_.insert_or_assign(check.id, service).second) {
+      std::erase_if(separate_checks_, is_replaced);
+      found_.warnings.push_back(place_ + "two checks have the id \"" + check.id +
+                                "\"; as in Consul, the last one counts");
+    }
     separate_checks_.push_back({place_, service, check});
-    return reserve_id_of(check);
+    return {};
   }
 
-  Result<void> reserve_id_of(const CheckDefinition& check) {
-    if (check.id.empty() || check_ids_.insert(check.id).second) return {};
-    return fail(Errc::invalid_argument, "two checks have the id \"" + check.id + "\"", "give each its own");
+  // The last check with an id keeps it, and separate checks come after all others. Consul drops the earlier check,
+  // but a service must not look healthy because another one took its check.
+  void resolve_repeated_ids() {
+    for (auto service = found_.services.rbegin(); service != found_.services.rend(); ++service) {
+      const std::string& id = service->instance.id;
+      for (auto check = service->checks.end(); check != service->checks.begin();) {
+        --check;
+        const auto [owner, is_new] = check_owners_.emplace(check->id, id);
+        if (is_new) continue;
+        const std::string cause = "service \"" + id + "\": two checks have the id \"" + check->id + "\"; ";
+        if (owner->second == id) {
+          found_.warnings.push_back(cause + "as in Consul, the last one counts");
+          check = service->checks.erase(check);
+        } else {
+          check->original_id = check->id;
+          while (!check_owners_.emplace(check->id, id).second) check->id += ":" + id;
+          found_.warnings.push_back(cause + "the check of this service is renamed to \"" + check->id + "\"");
+        }
+      }
+    }
+  }
+
+  void warn_if_unusable(const CheckDefinition& check) {
+    if (is_placeholder(check))
+      found_.warnings.push_back(place_ + "the check \"" + check.id + "\" is always critical: " + check.notes);
   }
 
   void warn_of(const std::string& subject, const SkippedKeys& skipped) {
@@ -131,6 +190,11 @@ class ServiceFileReader {
       return fail(Errc::invalid_argument, "the file describes no service",
                   R"(write for example {"service":{"name":"web","port":8080}}, as for Consul)");
     }
+    // This is what `service "web" { ... }` becomes.
+    if (std::ranges::all_of(definition.get_object(), [](const auto& entry) { return entry.value().is_object(); })) {
+      return fail(Errc::invalid_argument, "a service has no name; as in Consul, its block takes no label",
+                  R"(write service { name = "web" ... })");
+    }
     SkippedKeys skipped;
     const auto service = read_service(definition.get_object(), Source::consul_file, &skipped);
     if (!service) return Failure(service.error());
@@ -140,12 +204,9 @@ class ServiceFileReader {
     if (!is_new)
       found_.warnings.push_back(place_ + "two services have the id \"" + id +
                                 "\"; as in Consul, the last one counts");
-    for (const CheckDefinition& replaced : kept.checks) check_ids_.erase(replaced.id);
     if (places_.size() > kInstancesMax)
       return fail(Errc::invalid_argument, "an agent has at most " + std::to_string(kInstancesMax) + " services");
-    for (const CheckDefinition& check : service->checks) {
-      if (auto reserved = reserve_id_of(check); !reserved) return reserved;
-    }
+    for (const CheckDefinition& check : service->checks) warn_if_unusable(check);
     warn_of("service \"" + id + "\"", skipped);
     for (const std::string& doubt : doubts_about_service(definition.get_object()))
       found_.warnings.push_back(place_ + "service \"" + id + "\": " + doubt);
@@ -157,7 +218,7 @@ class ServiceFileReader {
   ServiceFiles found_;
   std::map<std::string, std::size_t> places_;  // in found_.services, by id
   std::vector<SeparateCheck> separate_checks_;
-  std::set<std::string> check_ids_;
+  std::map<std::string, std::string> check_owners_;  // the id of the instance, by that of the check
 };
 
 Result<std::set<std::string>> service_files_in(const std::string& directory) {
@@ -179,10 +240,10 @@ Result<std::set<std::string>> service_files_in(const std::string& directory) {
 Result<ServiceFiles> parse_service_file(std::string_view text) {
   ServiceFileReader reader;
   if (const auto read = reader.read(text, "", false); !read) return Failure(read.error());
-  return reader.finish();
+  return reader.finish(ChecksOfOthers::refuse);
 }
 
-Result<ServiceFiles> read_service_files(const std::string& path) {
+Result<ServiceFiles> read_service_files(const std::string& path, ChecksOfOthers others) {
   std::error_code unreadable;  // reading it says why
   const bool is_directory = std::filesystem::is_directory(path, unreadable);
   const auto files = is_directory ? service_files_in(path) : std::set{path};
@@ -193,7 +254,7 @@ Result<ServiceFiles> read_service_files(const std::string& path) {
     if (!text) return Failure(text.error());
     if (const auto read = reader.read(*text, file, is_directory); !read) return Failure(read.error());
   }
-  return reader.finish();
+  return reader.finish(others);
 }
 
 }  // namespace hearsay::agent

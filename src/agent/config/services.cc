@@ -11,6 +11,7 @@
 #include "agent/member/datacenters.h"
 #include "hearsay/state.h"
 #include "http/json.h"
+#include "services/catalogue/codec.h"
 #include "settings/tables.h"
 
 namespace hearsay::agent {
@@ -35,18 +36,21 @@ std::string toml_value(const boost::json::value& value) {
 // Each comes as a JSON text (agent/config/file).
 settings::Read read_services(const settings::Input& in, std::vector<ServiceDefinition>& services) {
   const auto* texts = std::get_if<std::vector<std::string>>(&in.given.value);
-  if (texts == nullptr) return Complaint{"it is not a list of services", "write [[service]] tables in the file"};
+  if (texts == nullptr) return ValueError{"it is not a list of services", "write [[service]] tables in the file"};
   if (services.size() > kInstancesMax) return std::nullopt;  // the range check reports it
   for (const std::string& text : *texts) {
     const auto parsed = http::parse_json(text);
-    if (!parsed || !parsed->is_object()) return Complaint{"it is not a table", "write [[service]] above it"};
-    auto service = read_service(parsed->get_object(), Source::file);
-    if (!service) return Complaint{service.error().cause, service.error().cure};
+    if (!parsed || !parsed->is_object()) return ValueError{"it is not a table", "write [[service]] above it"};
+    SkippedKeys skipped;
+    auto service = read_service(parsed->get_object(), Source::file, &skipped);
+    if (!service) return ValueError{service.error().cause, service.error().cure};
     const std::string& id = service->instance.id;
-    if (std::ranges::any_of(services, [&](const auto& one) { return one.instance.id == id; })) {
-      return Complaint{"there is another service with the id \"" + id + "\"",
-                       "give each an id of its own: id = \"" + id + "-2\""};
+    if (std::ranges::any_of(services, [&](const auto& known) { return known.instance.id == id; })) {
+      return ValueError{"there is another service with the id \"" + id + "\"",
+                        "give each an id of its own: id = \"" + id + "-2\""};
     }
+    for (const SkippedKey& key : skipped)
+      in.warn("service " + toml_text(id) + ": " + toml_text(key.name) + " " + key.why);
     for (const std::string& doubt : doubts_about_service(parsed->get_object()))
       in.warn("service " + toml_text(id) + ": " + doubt);
     for (const CheckDefinition& check : service->checks) {
@@ -67,10 +71,10 @@ std::string show_services(const std::vector<ServiceDefinition>& services) {
 
 void load_service_files(Loaded& loaded) {
   AgentConfig& config = loaded.config;
-  auto files = read_service_files(config.service_files);
+  auto files = read_service_files(config.service_files, ChecksOfOthers::keep);
   if (!files) return loaded.refuse("service_files", files.error().cause, files.error().cure);
   loaded.warnings.insert(loaded.warnings.end(), files->warnings.begin(), files->warnings.end());
-  if (files->services.empty() && files->member_checks.empty())
+  if (files->services.empty() && files->member_checks.empty() && files->checks_of_others.empty())
     loaded.warnings.push_back("no *.json or *.hcl in " + config.service_files + " defines a service");
   std::set<std::string_view> configured;
   for (const ServiceDefinition& service : config.services) configured.insert(service.instance.id);
@@ -80,7 +84,45 @@ void load_service_files(Loaded& loaded) {
                            "keep one of them");
   }
   config.services_of_files = std::move(files->services);
-  config.member_checks_of_files = std::move(files->member_checks);
+  config.checks_of_files = std::move(files->checks_of_others);
+  for (CheckDefinition& check : files->member_checks) config.checks_of_files.emplace_back("", std::move(check));
+}
+
+// A reload does not wait until the services are published, so it must warn before.
+void check_published_sizes(Loaded& loaded) {
+  std::size_t bytes = 0;
+  for (const ServiceDefinition& service : all_services(loaded.config)) {
+    const std::string subject = "the service \"" + service.instance.id + "\"";
+    if (const auto error = fault_of(service.instance)) {
+      loaded.warnings.push_back(subject + " is always critical: " + describe(*error));
+      continue;
+    }
+    ServiceInstance published = service.instance;
+    for (const CheckDefinition& check : service.checks) {
+      const std::string name = check.name.empty() ? "Service '" + published.service + "' check" : check.name;
+      published.checks.push_back({check.id, name, name_of(check.kind), Health::critical, check.notes});
+    }
+    if (const auto error = fault_of(published)) {
+      loaded.warnings.push_back(
+          subject +
+          " is published with its health, but without the notes of its checks, or else without their list: " +
+          error->cause);
+      published.checks.clear();
+    }
+    bytes += catalogue::encode_facts(published).size() + catalogue::encode_health(published).size();
+  }
+  if (const std::size_t most = loaded.config.node.state.node_bytes_max; bytes > most)
+    loaded.warnings.push_back(
+        "the services take over " + std::to_string(bytes) + " bytes, and only " + std::to_string(most) +
+        " are published, so some will not be found; raise state.node_bytes_max on all members");
+}
+
+void check_dns_names(Loaded& loaded) {
+  const DnsOptions options = dns_options(loaded.config);
+  if (const auto error = validate_dns_domain(options.domain))
+    return loaded.refuse("dns_domain", error->cause, error->cure);
+  if (const auto error = validate_dns_datacenter(options.datacenter))
+    loaded.refuse("state.keys", error->cause, error->cure);
 }
 
 }  // namespace
@@ -99,15 +141,8 @@ settings::Field service_tables(std::vector<ServiceDefinition>& place) {
 void check_services(Loaded& loaded) {
   const AgentConfig& config = loaded.config;
   if (!config.service_files.empty()) load_service_files(loaded);
-  if (const auto fault = config.dns ? fault_of(dns_options(config)) : std::nullopt) {
-    const std::string key = fault->cause.find("datacenter") == std::string::npos ? "dns_domain" : "state.keys";
-    loaded.refuse(key, fault->cause, fault->cure);
-  }
-  for (const ServiceDefinition& service : all_services(config)) {
-    if (const auto error = fault_of(service.instance))
-      loaded.warnings.push_back("the service \"" + service.instance.id +
-                                "\" is always critical: " + describe(*error));
-  }
+  if (config.dns) check_dns_names(loaded);
+  check_published_sizes(loaded);
   if (config.data_dir.empty() && std::ranges::count(config.critical_machine_checks, "disk") != 0)
     loaded.warnings.emplace_back(
         "critical_machine_checks has \"disk\", but only the disk of data_dir is checked; set data_dir");

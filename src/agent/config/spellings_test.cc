@@ -4,8 +4,9 @@
 #include "agent/config/config.h"
 #include "agent/config/environment.h"
 #include "agent/config/settings.h"
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "base/rng.h"
+#include "base/words.h"
 
 namespace hearsay::agent {
 namespace {
@@ -87,7 +88,7 @@ Spelled spell(const settings::Description& setting, base::Rng& rng) {
     case Kind::duration: {
       const std::uint64_t seconds = in_units_of(1'000'000'000);
       const std::string n = std::to_string(seconds);
-      return {toml_text(duration_text(std::chrono::seconds(seconds))),
+      return {toml_text(base::duration_text(std::chrono::seconds(seconds))),
               {n + "s", n + "000ms", "0" + n + ".0s", "'" + n + "s'"},
               {n, n + " s", n + "S", n + "sec", "PT" + n + "S", "-" + n + "s"}};
     }
@@ -119,7 +120,7 @@ TEST(Spellings, every_setting_from_every_source_is_what_was_meant_or_gets_a_mess
     for (const std::string& typed : spelled.understood) expect_from_every_source(setting.key, typed, spelled.meant);
     for (const std::string& typed : spelled.understood_or_named) {
       for (const Loaded& loaded : from_every_source(setting.key, typed)) {
-        const bool is_named = settings::find_key(loaded.faults, setting.key) != nullptr ||
+        const bool is_named = settings::find_key(loaded.errors, setting.key) != nullptr ||
                               loaded.warnings.size() > host::idle_settings(loaded.config).size();
         EXPECT_TRUE(is_named || shown_value(loaded, setting.key) == spelled.meant)
             << setting.key << "=" << typed << " gives " << shown_value(loaded, setting.key);
@@ -137,13 +138,13 @@ on = [{ event = "deploy", run = ["/bin/echo", "a b"], children = "keep" }]
 leader = [{ name = "a", voters = ["n1"], voters_number = 2 }]
 )",
                                           "a.toml", {});
-  ASSERT_TRUE(printed.faults.empty());
+  ASSERT_TRUE(printed.errors.empty());
   for (const auto& setting : shown_settings(printed.config)) {
     if (setting.value.empty() || setting.key == "service") continue;
     std::vector<Loaded> all = from_every_source(setting.key, std::string(base::unquote(setting.value)));
     if (setting.type.kind == settings::Kind::tables) all.erase(all.begin());  // they have no variable
     for (const Loaded& loaded : all) {
-      for (const Fault& fault : loaded.faults) ADD_FAILURE() << describe(fault);
+      for (const ConfigError& error : loaded.errors) ADD_FAILURE() << describe(error);
       EXPECT_EQ(shown_value(loaded, setting.key), setting.value);
     }
   }
@@ -201,7 +202,7 @@ TEST(Spellings, prefixes_within_a_written_list_are_split_as_in_version_0_3) {
 TEST(Spellings, a_peer_may_be_written_as_for_loki) {
   expect_from_every_source("join", "dns+seeds:7946", R"(["seeds:7946"])");
   const Loaded loaded = load_config_text("join = ['dnssrv+seeds', 'n1']", "a.toml", {});
-  EXPECT_THAT(loaded.faults, testing::IsEmpty());
+  EXPECT_THAT(loaded.errors, testing::IsEmpty());
   EXPECT_THAT(loaded.warnings, testing::ElementsAre(testing::HasSubstr("SRV")));
 }
 

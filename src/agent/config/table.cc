@@ -23,7 +23,7 @@ settings::Read read_state_keys(const settings::Input& in, Tags& to) {
   for (const auto& [key, value] : given) {
     auto error = fault_of(StateWrite{key, value, {}, {}});
     if (!error) error = fault_of_value(key, value);
-    if (error) return settings::to_complaint(error);
+    if (error) return settings::to_value_error(error);
     to[key] = value;
   }
   return std::nullopt;

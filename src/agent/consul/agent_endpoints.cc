@@ -103,8 +103,8 @@ Found read_own_health(const Context& context, const Call& call) {
   std::vector<LocalInstance> candidates;
   if (!by_id) {
     candidates = context.services.instances();
-  } else if (auto one = context.services.instance(call.name)) {
-    candidates.push_back(*std::move(one));
+  } else if (auto instance = context.services.instance(call.name)) {
+    candidates.push_back(*std::move(instance));
   }
   for (const LocalInstance& local : candidates) {
     const ServiceInstance& instance = local.definition.instance;

@@ -1,6 +1,7 @@
 // /v1/catalog/services and /v1/catalog/service: which services there are, and their instances.
 #include <set>
 
+#include "agent/checks/consul_names.h"
 #include "agent/consul/endpoint.h"
 #include "agent/consul/selection.h"
 
@@ -16,6 +17,11 @@ json::array list_of_texts(const Texts& texts) {
   return list;
 }
 
+std::string listed_name_of(const Context& context, const std::string& service) {
+  const auto view = may_be_substitute(service) ? context.cluster.read(ReadService{service}) : nullptr;
+  return view && !view->instances.empty() ? consul_name_of(view->instances.front()) : service;
+}
+
 // Only the instances that the request selects count.
 void write_selected_tags(const Context& context, const Call& call, const std::string& service, Rows& out) {
   const auto view = context.cluster.read(ReadService{service});
@@ -23,12 +29,13 @@ void write_selected_tags(const Context& context, const Call& call, const std::st
   instances.push_back(nullptr);  // the end
   const auto tags = std::make_shared<std::optional<std::set<std::string>>>();
   const bool filters = has(call.request, "filter");
-  out.each(std::move(instances), [&context, &call, &out, view, tags, filters](const FoundInstance* one) {
-    if (one == nullptr) {
-      if (*tags) out.add_accepted(view->service, list_of_texts(**tags));
-    } else if (!filters || out.accepts(context.objects.catalogue_row(*one, call.nodes->find(one->member)))) {
+  out.each(std::move(instances), [&context, &call, &out, view, tags, filters](const FoundInstance* instance) {
+    if (instance == nullptr) {
+      if (*tags) out.add_accepted(listed_name_of(context, view->service), list_of_texts(**tags));
+    } else if (!filters ||
+               out.accepts(context.objects.catalogue_row(*instance, call.nodes->find(instance->member)))) {
       if (!*tags) tags->emplace();
-      (*tags)->insert(one->tags.begin(), one->tags.end());
+      (*tags)->insert(instance->tags.begin(), instance->tags.end());
     }
   });
 }
@@ -40,9 +47,9 @@ Found read_services(const Context& context, const Call& call) {
     ServiceList list = context.cluster.read(ListServices{});
     out.begin_map(Shape::catalogue_row);
     out.hash += list.version;  // Traefik waits here for new instances, too
-    out.each(std::move(list.services), [&context, &call, &out, selects](const ServiceSummary& one) {
-      if (selects) return write_selected_tags(context, call, one.service, out);
-      out.add_accepted(one.service, list_of_texts(one.tags));
+    out.each(std::move(list.services), [&context, &call, &out, selects](const ServiceSummary& service) {
+      if (selects) return write_selected_tags(context, call, service.service, out);
+      out.add_accepted(listed_name_of(context, service.service), list_of_texts(service.tags));
     });
   };
   return {write, basis_of(context, call)};

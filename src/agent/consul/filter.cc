@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/text.h"
+#include "base/words.h"
 
 namespace hearsay::agent::consul {
 namespace {
@@ -233,16 +233,16 @@ Result<Filter> Filter::parse(std::string_view text, const json::value& example) 
   }
   auto root = FilterParser(text).parse();
   if (!root) return Failure(root.error());
-  if (auto fault = fault_of(*root, example)) return Failure(*std::move(fault));
+  if (auto error = validate_term(*root, example)) return Failure(*std::move(error));
   Filter filter;
   filter.example_ = &example;
   filter.root_ = *std::move(root);
   return filter;
 }
 
-std::optional<Error> Filter::fault_of(const Term& term, const json::value& example) {
-  for (const Term& one : term.terms) {
-    if (auto fault = fault_of(one, example)) return fault;
+std::optional<Error> Filter::validate_term(const Term& term, const json::value& example) {
+  for (const Term& operand : term.terms) {
+    if (auto error = validate_term(operand, example)) return error;
   }
   if (term.field.empty()) return std::nullopt;
   const json::value* at = &example;
@@ -258,7 +258,7 @@ std::optional<Error> Filter::fault_of(const Term& term, const json::value& examp
 }
 
 bool Filter::holds(const Term& term, const json::value& object) const {
-  const auto is_true = [&](const Term& one) { return holds(one, object); };
+  const auto is_true = [&](const Term& operand) { return holds(operand, object); };
   if (term.kind == Term::Kind::all) return std::ranges::all_of(term.terms, is_true);
   if (term.kind == Term::Kind::any) return std::ranges::any_of(term.terms, is_true);
   if (term.kind == Term::Kind::inverse) return !is_true(term.terms.front());
@@ -295,7 +295,7 @@ Result<bool> Filter::compare(const Term& term, const json::value& found) {
         return found.get_bool() == (term.value == "true");
       }
       if (found.is_number()) {
-        const auto number = to_number<double>(term.value);
+        const auto number = base::to_number<double>(term.value);
         if (!number) return wrong("is a number");
         return found.to_number<double>() == *number;
       }

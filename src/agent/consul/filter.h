@@ -41,7 +41,7 @@ class Filter {
     std::optional<base::Pattern> pattern;
     bool is_opposite = false;  // "!=", "not in", ...
   };
-  static std::optional<Error> fault_of(const Term& term, const boost::json::value& example);
+  static std::optional<Error> validate_term(const Term& term, const boost::json::value& example);
   bool holds(const Term& term, const boost::json::value& object) const;
   // `found` is what the first `depth` parts of the field name; null: it was left out because it is empty.
   static bool holds(const Term& term, std::size_t depth, const boost::json::value* found,

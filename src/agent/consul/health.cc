@@ -40,7 +40,8 @@ void write_checks_of_node(const Context& context, const Member& node, std::strin
   const bool is_up =
       instances.empty() ? node.status != Status::failed && !node.unreachable_since : instances.front().member_is_up;
   add(context.objects.node_checks(node.name, is_up));
-  out.each(std::move(instances), [&context, add](const FoundInstance& one) { add(context.objects.checks(one)); });
+  out.each(std::move(instances),
+           [&context, add](const FoundInstance& instance) { add(context.objects.checks(instance)); });
 }
 
 Found read_checks_of_node(const Context& context, const Call& call) {

@@ -1,6 +1,6 @@
 #include "agent/consul/ignored.h"
 
-#include <algorithm>
+#include <utility>
 
 #include "agent/consul/request.h"
 #include "api/route.h"
@@ -8,24 +8,14 @@
 namespace hearsay::agent::consul {
 namespace {
 
-constexpr std::size_t kIgnoredNamesMax = 16;
-constexpr std::size_t kIgnoredNameBytesMax = 64;
 constexpr std::size_t kIgnoredLinesMax = 256;
-
-// Clients choose the names, so they are encoded before they go into a header or the log.
-std::string list_ignored(const std::vector<std::string>& names) {
-  std::string list;
-  for (std::size_t i = 0; i < std::min(names.size(), kIgnoredNamesMax); ++i)
-    list += (i == 0 ? "" : ", ") + http::percent_encode(names[i].substr(0, kIgnoredNameBytesMax));
-  return names.size() > kIgnoredNamesMax ? list + ", ..." : list;
-}
 
 }  // namespace
 
 bool IgnoredParts::report(const http::Request& request, std::string_view endpoint,
                           const std::vector<std::string>& names, http::Exchange& reply) {
   if (names.empty()) return true;
-  const std::string list = list_ignored(names);
+  const std::string list = api::list_ignored(names);
   if (api::asks_for_strictness(request)) {
     reply.respond(text_answer(400, "these parts of the request would have no effect: " + list));
     return false;

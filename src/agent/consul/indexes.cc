@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 
-#include "agent/text.h"
+#include "api/text.h"
 #include "base/hash.h"
 
 namespace hearsay::agent::consul {
@@ -13,7 +13,7 @@ constexpr std::uint64_t kAgents = 1024;
 
 std::uint64_t milliseconds_now() {
   return static_cast<std::uint64_t>(
-      std::max<std::int64_t>(wall_now().time_since_epoch() / std::chrono::milliseconds(1), 1));
+      std::max<std::int64_t>(api::wall_now().time_since_epoch() / std::chrono::milliseconds(1), 1));
 }
 
 std::uint64_t hash_of_text(std::string_view text) {

@@ -7,7 +7,7 @@
 #include "agent/consul/endpoint.h"
 #include "agent/consul/kv_entries.h"
 #include "agent/consul/kv_listing.h"
-#include "agent/text.h"
+#include "base/words.h"
 
 namespace hearsay::agent::consul {
 namespace {
@@ -73,7 +73,7 @@ void put_key(const Context& context, const Call& call, const Reply& reply) {
   const std::string& key = call.name;
   if (auto refusal = refuse_conditions(call.request)) return reply->respond(*std::move(refusal));
   if (auto refusal = refuse_key(key)) return reply->respond(*std::move(refusal));
-  const auto flags = to_number<std::uint64_t>(call.request.parameter("flags").value_or("0"));
+  const auto flags = base::to_number<std::uint64_t>(call.request.parameter("flags").value_or("0"));
   if (!flags) return reply->respond(text_answer(400, "Invalid flags: use a whole number from 0 to 2^64 - 1"));
   WriteKv write{{KvChange{key, call.request.body}}};
   if (*flags != 0 && flags_key(key).size() > kKvKeyBytesMax) {
@@ -110,6 +110,11 @@ void delete_range(Cluster& cluster, const ReadKvPage& range, unsigned attempts, 
     // Somebody else has deleted one of them, and so none was deleted here.
     if (written.error().code == Errc::not_found && attempts < kDeletionsMax)
       return delete_range(cluster, range, attempts + 1, reply);
+    if (written.error().code == Errc::too_large && range.most > 1) {  // these keys have many siblings
+      ReadKvPage fewer = range;
+      fewer.most /= 2;
+      return delete_range(cluster, fewer, attempts, reply);
+    }
     reply->respond(error_answer(written.error()));
   });
 }

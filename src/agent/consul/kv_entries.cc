@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "agent/consul/objects.h"
-#include "agent/text.h"
 #include "base/base64.h"
+#include "base/words.h"
 
 namespace hearsay::agent::consul {
 
@@ -22,7 +22,7 @@ boost::json::object kv_view(const KvEntry& entry, const std::optional<KvEntry>& 
   view.reserve(6);
   view["LockIndex"] = 0;
   view["Key"] = text_of(entry.key);
-  view["Flags"] = has_flags ? to_number<std::uint64_t>(flags->value).value_or(0) : 0;
+  view["Flags"] = has_flags ? base::to_number<std::uint64_t>(flags->value).value_or(0) : 0;
   view["Value"] = nullptr;
   if (!entry.value.empty()) view["Value"] = base::to_base64(as_bytes(entry.value));
   view["CreateIndex"] = entry.created;

@@ -36,7 +36,6 @@ constexpr PathResource kPathResources[] = {
     {"/v1/agent/maintenance", Resource::agent},
     // Clients ask for these when they connect.
     {"/v1/agent/self", Resource::anything},
-    {"/v1/catalog/datacenters", Resource::anything},
     {"/v1/session/list", Resource::anything},
 };
 

@@ -27,8 +27,9 @@ Found read_node(const Context& context, const Call& call) {
     }
     out.put_into({{"Node", context.objects.node(*node)}}, "Services");
     as_list ? out.begin_list(Shape::service) : out.begin_map(Shape::service);
-    out.each(context.cluster.read(ReadInstances{node->name}), [&](const FoundInstance& one) {
-      as_list ? out.add(context.objects.service(one)) : out.add(one.id, context.objects.service(one));
+    out.each(context.cluster.read(ReadInstances{node->name}), [&](const FoundInstance& instance) {
+      as_list ? out.add(context.objects.service(instance))
+              : out.add(instance.id, context.objects.service(instance));
     });
   };
   return {write, basis_of(context, call)};

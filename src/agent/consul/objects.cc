@@ -5,7 +5,10 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 
+#include "agent/checks/consul_names.h"
+#include "base/hex.h"
 #include "base/sha256.h"
+#include "base/types/serf_status.h"
 #include "http/json.h"
 
 namespace hearsay::agent::consul {
@@ -41,13 +44,14 @@ json::object tagged_addresses_of(const ServiceInstance& instance) {
 
 json::object service_fields(const ServiceInstance& instance) {
   json::object out{{"ID", text_of(instance.id.empty() ? instance.service : instance.id)},
-                   {"Service", text_of(instance.service)},
+                   {"Service", text_of(consul_name_of(instance))},
                    {"Tags", tags_view_of(instance)},
                    {"Address", text_of(instance.address)},
                    {"Port", instance.port},
                    {"Meta", map_view(instance.meta)},
                    {"Weights", {{"Passing", instance.weight}, {"Warning", instance.weight_warning}}},
                    {"EnableTagOverride", instance.enable_tag_override}};
+  if (consul_name_of(instance) != instance.service) out["Meta"].get_object().erase(kConsulNameMeta);
   if (json::object tagged = tagged_addresses_of(instance); !tagged.empty())
     out["TaggedAddresses"] = std::move(tagged);
   return out;
@@ -61,9 +65,9 @@ json::object check_fields(const std::string& node, const CheckResult& check, con
           {"Notes", text_of(check.notes)},
           {"Output", ""},
           {"ServiceID", instance == nullptr ? json::string() : text_of(instance->id)},
-          {"ServiceName", instance == nullptr ? json::string() : text_of(instance->service)},
+          {"ServiceName", instance == nullptr ? json::string() : text_of(consul_name_of(*instance))},
           {"ServiceTags", instance == nullptr ? json::array() : tags_view_of(*instance)},
-          {"Type", text_of(check.kind)},
+          {"Type", text_of(check.kind == name_of(CheckDefinition::Kind::command) ? "script" : check.kind)},
           {"Interval", ""},
           {"Timeout", ""},
           {"ExposedPort", 0},
@@ -95,21 +99,6 @@ std::string name_of_instance(const FoundInstance& instance) {
   return instance.member + "\n" + instance.id + "\n" + std::to_string(instance.created);
 }
 
-unsigned status_number(Status status) {
-  switch (status) {
-    case Status::alive:
-    case Status::suspect:
-      return 1;
-    case Status::leaving:
-      return 2;
-    case Status::left:
-      return 3;
-    case Status::failed:
-      return 4;
-  }
-  return 0;
-}
-
 }  // namespace
 
 std::string uuid_of(std::string_view text) {
@@ -117,12 +106,8 @@ std::string uuid_of(std::string_view text) {
   // Some clients only accept the versions of RFC 4122. 5 means: made from a name.
   bytes[6] = static_cast<std::uint8_t>((bytes[6] & 0x0f) | 0x50);
   bytes[8] = static_cast<std::uint8_t>((bytes[8] & 0x3f) | 0x80);
-  std::string out;
-  for (std::size_t i = 0; i < 16; ++i) {
-    if (i == 4 || i == 6 || i == 8 || i == 10) out.push_back('-');
-    out.push_back("0123456789abcdef"[bytes[i] >> 4]);
-    out.push_back("0123456789abcdef"[bytes[i] & 15]);
-  }
+  std::string out = base::to_hex(ByteView(bytes).first(16));
+  for (const std::size_t dash : {8u, 13u, 18u, 23u}) out.insert(dash, 1, '-');
   return out;
 }
 
@@ -171,10 +156,10 @@ json::array Objects::node_checks(const std::string& member, bool is_up) const {
   const std::uint64_t now = indexes_.of_now();
   json::array out;
   const auto add = [&](const CheckResult& check, const char* output) {
-    json::object one = check_fields(member, check, nullptr);
-    one["Output"] = output;
-    indexes_.stamp(one, member + "\n" + check.id, now, now);
-    out.emplace_back(std::move(one));
+    json::object fields = check_fields(member, check, nullptr);
+    fields["Output"] = output;
+    indexes_.stamp(fields, member + "\n" + check.id, now, now);
+    out.emplace_back(std::move(fields));
   };
   add({"serfHealth", "Serf Health Status", "", is_up ? Health::passing : Health::critical},
       is_up ? "Agent alive and reachable" : "Agent not live or unreachable");
@@ -192,16 +177,16 @@ json::array Objects::checks(const FoundInstance& instance) const {
   for (const CheckResult& check :
        explaining(instance.checks,
                   {"service:" + instance.id, "Service '" + instance.service + "' check", "", instance.health})) {
-    json::object one = check_fields(instance.member, check, &instance);
-    indexes_.stamp(one, name_of_instance(instance) + "\n" + check.id, changed, changed);
-    out.emplace_back(std::move(one));
+    json::object fields = check_fields(instance.member, check, &instance);
+    indexes_.stamp(fields, name_of_instance(instance) + "\n" + check.id, changed, changed);
+    out.emplace_back(std::move(fields));
   }
   return out;
 }
 
 json::object Objects::health_row(const FoundInstance& instance, const Member* node) const {
   json::array all = node_checks(instance.member, instance.member_is_up);
-  for (json::value& one : checks(instance)) all.push_back(std::move(one));
+  for (json::value& check : checks(instance)) all.push_back(std::move(check));
   json::object row;
   row["Node"] = this->node(instance, node);
   row["Service"] = service(instance);
@@ -246,7 +231,7 @@ json::object Objects::own_check(const CheckStatus& status, const ServiceInstance
       {definition.id, definition.name, status.kind, status.health, has_reason ? status.output : definition.notes},
       instance);
   if (!has_reason) out["Output"] = text_of(status.output);
-  if (definition.runs()) {
+  if (definition.runs() && !definition.is_alias()) {
     out["Interval"] = go_duration(definition.interval);
     out["Timeout"] = go_duration(definition.timeout);
   }
@@ -268,7 +253,7 @@ json::object Objects::member(const Member& member) const {
           {"Addr", text_of(ip_to_string(member.address))},
           {"Port", member.address.port},
           {"Tags", std::move(tags)},
-          {"Status", status_number(member.status)},
+          {"Status", serf_status_number(member.status)},
           {"ProtocolMin", versions[0]},
           {"ProtocolMax", versions[1]},
           {"ProtocolCur", versions[2]},

@@ -70,13 +70,16 @@ void deregister_check(const Context& context, const Call& call, const Reply& rep
   reply->respond(registration_answer(context.services.remove_check(call.name)));
 }
 
-// Clients register again after a 404.
+// Clients register again after a 404, or if they find the words of their version of Consul.
 void report_health(const Context& context, const Call& call, const Reply& reply, Health health,
                    std::string output) {
   if (call.name.empty()) return reply->respond(text_answer(400, "Missing check ID"));
   const auto reported = context.services.report(call.name, health, std::move(output));
-  if (!reported && reported.error().code == Errc::not_found)
-    return reply->respond(text_answer(404, "Unknown check ID \"" + http::clean_text(call.name) + "\""));
+  if (!reported && reported.error().code == Errc::not_found) {
+    const std::string id = "\"" + http::clean_text(call.name) + "\"";
+    return reply->respond(
+        text_answer(404, "Unknown check ID " + id + ". CheckID " + id + " does not have associated TTL"));
+  }
   reply->respond(registration_answer(reported));
 }
 
@@ -93,7 +96,7 @@ void update_check(const Context& context, const Call& call, const Reply& reply) 
   // An output may have any length and any characters, because it is cut and cleaned.
   const json::value* given = from.find({"output"});
   if (given != nullptr && !given->is_string()) from.refuse("\"output\" is not a text", "put it into quotes");
-  if (const auto error = from.fault()) return reply->respond(error_answer(*error));
+  if (const auto error = from.error()) return reply->respond(error_answer(*error));
   std::string output(given == nullptr ? std::string_view() : std::string_view(given->get_string()));
   const auto health = read_health(status);
   if (!health) {

@@ -6,7 +6,10 @@
 #include <charconv>
 #include <cmath>
 
-#include "agent/text.h"
+#include "api/route.h"
+#include "base/ascii.h"
+#include "base/duration_text.h"
+#include "base/words.h"
 #include "http/json.h"
 
 namespace hearsay::agent::consul {
@@ -43,7 +46,7 @@ bool has_unknown_value(const http::Request& request, const std::string& name, co
   if (name == "format") return value != "text" && value != "json";
   if (name == "replace-existing-checks") return !read_switch(request, name);
   if (name == "index") return !can_wait && !read_rounded_index(value);
-  return name == "wait" && !can_wait && !parse_duration(value);
+  return name == "wait" && !can_wait && !base::parse_duration(value);
 }
 
 }  // namespace
@@ -100,7 +103,8 @@ std::vector<std::string> remove_ignored_parameters(http::Request& request, std::
   }
   request.query = std::move(kept);
   // Consul skips them, too, but its clients may believe that they protect a write.
-  for (const char* condition : {"if-match", "if-none-match", "if-unmodified-since"}) {
+  for (const char* field : api::kPreconditionFields) {
+    const std::string condition = base::lower_case(field);
     if (request.method != "GET" && request.field(condition)) ignored.emplace_back(condition);
   }
   return ignored;
@@ -119,7 +123,7 @@ std::optional<http::Response> refuse_parameters(const http::Request& request) {
       return text_answer(400,
                          std::string("Cannot specify ?") + other + " with ?consistent, conflicting semantics.");
   }
-  if (const std::string age = value_of(request, "max_stale"); !age.empty() && !parse_duration(age))
+  if (const std::string age = value_of(request, "max_stale"); !age.empty() && !base::parse_duration(age))
     return text_answer(400, "Invalid max_stale value");
   return std::nullopt;
 }
@@ -144,7 +148,7 @@ Result<Patience> read_patience(const http::Request& request) {
   constexpr Duration kWaitMax = std::chrono::minutes(10);
   Patience patience;
   if (const auto index = value_of(request, "index"); !index.empty()) {
-    const auto exact = to_number<std::uint64_t>(index);
+    const auto exact = base::to_number<std::uint64_t>(index);
     const auto number = exact ? exact : read_rounded_index(index);
     patience.is_rounded = !exact;
     if (!number) return fail(Errc::invalid_argument, "Invalid index");
@@ -155,7 +159,7 @@ Result<Patience> read_patience(const http::Request& request) {
     std::from_chars(hash.data(), hash.data() + hash.size(), patience.index, 16);
   }
   if (const auto wait = value_of(request, "wait"); !wait.empty()) {
-    const auto duration = parse_duration(wait);
+    const auto duration = base::parse_duration(wait);
     if (!duration) return fail(Errc::invalid_argument, "Invalid wait time");
     if (*duration > Duration::zero()) patience.wait = std::min(*duration, kWaitMax);
   }

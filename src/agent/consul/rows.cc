@@ -80,7 +80,7 @@ void Rows::append(const std::string& text, const boost::json::value& row) {
 
 void Rows::note_indexes(const boost::json::value& value) {
   if (const auto* list = value.if_array()) {
-    for (const auto& one : *list) note_indexes(one);
+    for (const auto& item : *list) note_indexes(item);
   } else if (const auto* object = value.if_object()) {
     const auto* own = object->if_contains("ModifyIndex");
     if (own == nullptr) {

@@ -104,7 +104,9 @@ Found read_instances(const Context& context, const Call& call, Shape shape, Writ
   return {[&context, &call, view, shape, write](Rows& out) {
             out.begin_list(shape);
             out.each(select_instances(context, call, view.get()),
-                     [&context, &call, &out, write](const FoundInstance* one) { write(context, call, *one, out); });
+                     [&context, &call, &out, write](const FoundInstance* instance) {
+                       write(context, call, *instance, out);
+                     });
           },
           basis_of(call, version), version};
 }

@@ -5,6 +5,7 @@
 #include <boost/json/value.hpp>
 
 #include "agent/access/access.h"
+#include "agent/checks/consul_names.h"
 #include "agent/consul/endpoint.h"
 #include "agent/consul/tokens.h"
 #include "agent/member/open_reads.h"
@@ -39,8 +40,14 @@ std::optional<std::string> rest_of(const Endpoint& endpoint, std::string_view pa
   return std::string(path);
 }
 
+bool names_service(const Endpoint& endpoint) {
+  return endpoint.topic == Topic::service || endpoint.path == "/v1/agent/health/service/name/";
+}
+
 // Consul answers these without a token, and health checks send none.
-bool is_public(const Endpoint& endpoint) { return endpoint.path.starts_with("/v1/status/"); }
+bool is_public(const Endpoint& endpoint) {
+  return endpoint.path.starts_with("/v1/status/") || endpoint.path == "/v1/catalog/datacenters";
+}
 
 // Spring's health check lists the services without its token, and only looks at the status. Consul shows it none.
 // A client that watches them is refused instead, so that it keeps the instances that it knows.
@@ -127,7 +134,8 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
     for (const auto& of_resource : {health_endpoints(), catalogue_endpoints(), node_endpoints(), kv_endpoints(),
                                     agent_endpoints(), registration_endpoints(), event_endpoints()})
       endpoints.insert(endpoints.end(), of_resource.begin(), of_resource.end());
-    std::ranges::stable_sort(endpoints, std::greater(), [](const Endpoint& one) { return one.path.size(); });
+    std::ranges::stable_sort(endpoints, std::greater(),
+                             [](const Endpoint& endpoint) { return endpoint.path.size(); });
   }
 
   ~Impl() {
@@ -250,6 +258,7 @@ bool Server::Impl::admit(const http::Request& request, const Reply& reply, const
 
 void Server::Impl::handle(const http::Request& request, const Reply& reply) {
   ++counted.requests;
+  reply->add_field("X-Consul-Default-ACL-Policy", access.protects_reads() ? "deny" : "allow");
   if (request.path == "/") return reply->respond(text_answer(200, "Consul Agent"));  // health checks ask for it
   std::string allowed;
   std::string_view matched;
@@ -263,7 +272,7 @@ void Server::Impl::handle(const http::Request& request, const Reply& reply) {
       allowed += (allowed.empty() ? "" : ", ") + std::string(endpoint.method);
       continue;
     }
-    return serve(endpoint, {request, *name}, reply);
+    return serve(endpoint, {request, names_service(endpoint) ? catalogue_name_of(*name) : *name}, reply);
   }
   if (!admit(request, reply, [] { return Needs{Need{Mode::read, {Resource::anything}}}; })) return;
   if (const auto why = allowed.empty() ? why_not(request.path) : std::nullopt) {

@@ -211,7 +211,7 @@ TEST_F(ConsulTest, a_service_is_registered_reported_and_deregistered) {
   EXPECT_EQ(ask("PUT", "/v1/agent/check/pass/service%3Aapi%2F1?note=fine").status, 200u);
   EXPECT_EQ(get("/v1/agent/checks").body.at("service:api/1").at("Output").as_string(), "fine");
   EXPECT_EQ(get("/v1/health/service/api?passing").body.as_array().size(), 1u);
-  // The machine that runs this test may have troubles of its own.
+  // The machine that runs this test may have warnings of its own.
   const Health machine = services_.member_health();
   EXPECT_EQ(get("/v1/agent/health/service/name/api?format=text").text, name_of(machine));
   EXPECT_EQ(ask("PUT", "/v1/agent/check/update/service:api/1", R"({"Status":"warning","Output":"slow"})").status,
@@ -220,7 +220,8 @@ TEST_F(ConsulTest, a_service_is_registered_reported_and_deregistered) {
   EXPECT_EQ(ask("PUT", "/v1/agent/check/update/service:api/1", R"({"Status":"fine"})").status, 400u);
   const auto unknown = ask("PUT", "/v1/agent/check/pass/service:none");
   EXPECT_EQ(unknown.status, 404u);
-  EXPECT_EQ(unknown.text, "Unknown check ID \"service:none\"");
+  EXPECT_EQ(unknown.text,
+            R"(Unknown check ID "service:none". CheckID "service:none" does not have associated TTL)");
   EXPECT_EQ(ask("PUT", "/v1/agent/service/deregister/api%2F1").status, 200u);
   EXPECT_EQ(get("/v1/agent/services").text, "{}");
   EXPECT_EQ(get("/v1/agent/health/service/id/api%2F1").status, 404u);
@@ -277,11 +278,11 @@ TEST_F(ConsulTest, a_key_has_the_fields_of_consul_and_a_missing_one_an_index) {
   ask("PUT", "/v1/kv/a/x?flags=0", "250");
   ask("PUT", "/v1/kv/a/y/1", "");
   ask("PUT", "/v1/kv/a/y/2", "2");
-  const auto one = get("/v1/kv/a/x");
-  EXPECT_EQ(one.body.as_array().size(), 1u);
-  EXPECT_EQ(one.body.at(0).as_object().size(), 6u);
-  EXPECT_EQ(one.body.at(0).at("Value").as_string(), "MjUw");
-  EXPECT_EQ(std::to_string(one.body.at(0).at("ModifyIndex").to_number<std::uint64_t>()), one.index());
+  const auto single = get("/v1/kv/a/x");
+  EXPECT_EQ(single.body.as_array().size(), 1u);
+  EXPECT_EQ(single.body.at(0).as_object().size(), 6u);
+  EXPECT_EQ(single.body.at(0).at("Value").as_string(), "MjUw");
+  EXPECT_EQ(std::to_string(single.body.at(0).at("ModifyIndex").to_number<std::uint64_t>()), single.index());
   EXPECT_TRUE(get("/v1/kv/a/y/1").body.at(0).at("Value").is_null());
   const auto raw = get("/v1/kv/a/x?raw");
   EXPECT_EQ(raw.field("content-security-policy"), "sandbox");
@@ -305,12 +306,12 @@ TEST_F(ConsulTest, a_read_waits_for_its_keys_only) {
   ask("PUT", "/v1/kv/a/x", "1");
   const auto missing = begin_to_wait("/v1/kv/b");
   const auto below = begin_to_wait("/v1/kv/a/?recurse");
-  const auto one = begin_to_wait("/v1/kv//a/x");
+  const auto of_key = begin_to_wait("/v1/kv//a/x");
   ask("PUT", "/v1/kv/a/y", "2");
   EXPECT_EQ(below->answer().body.as_array().size(), 2u);
-  EXPECT_FALSE(one->done());
+  EXPECT_FALSE(of_key->done());
   ask("DELETE", "/v1/kv/a/x");
-  EXPECT_EQ(one->answer().status, 404u);
+  EXPECT_EQ(of_key->answer().status, 404u);
   EXPECT_FALSE(missing->done());
   ask("PUT", "/v1/kv/b", "3");
   EXPECT_EQ(missing->answer().body.at(0).at("Value").as_string(), "Mw==");

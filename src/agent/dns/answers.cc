@@ -194,11 +194,11 @@ bool DnsAnswering::answer_reverse() {
 // The name of a service leads to this address only while the instance is healthy. That of the address always does.
 std::string DnsAnswering::name_of_service_at(const Address& machine) {
   const auto services = directory_.services_at(machine);
-  for (const auto& one : services) {
-    const auto records = directory_.service(service_key(one.service));
+  for (const auto& service : services) {
+    const auto records = directory_.service(service_key(service.service));
     if (!records) continue;
     const auto healthy = std::ranges::find(records->instances, machine, &InstanceRecord::address);
-    if (healthy != records->instances.end()) return dns_name_of(one.service, "service", healthy->datacenter);
+    if (healthy != records->instances.end()) return dns_name_of(service.service, "service", healthy->datacenter);
   }
   return services.empty() ? "" : dns_name_of(machine, services.front().datacenter);
 }

@@ -45,7 +45,8 @@ class TableDirectory final : public DnsDirectory {
     return found == members.end() ? nullptr : &*found;
   }
   const DnsMember* member_at(const Address& machine) override {
-    const auto found = std::ranges::find(members, machine, [](const Member& one) { return one.address.machine(); });
+    const auto found =
+        std::ranges::find(members, machine, [](const Member& member) { return member.address.machine(); });
     return found == members.end() ? nullptr : &*found;
   }
   std::vector<ServiceAt> services_at(const Address& machine) override {
@@ -196,7 +197,7 @@ TEST_F(DnsAnswersTest, every_kind_of_name_has_its_records) {
       {"_tcp.consul", Type::a, {}},
       {"10.in-addr.arpa", Type::a, {}},
   };
-  for (const auto& one : cases) EXPECT_EQ(answers(one.name, one.type), one.answers) << one.name;
+  for (const auto& example : cases) EXPECT_EQ(answers(example.name, example.type), example.answers) << example.name;
 }
 
 TEST_F(DnsAnswersTest, an_alias_for_a_member_comes_with_its_address) {
@@ -207,7 +208,7 @@ TEST_F(DnsAnswersTest, an_alias_for_a_member_comes_with_its_address) {
 }
 
 TEST_F(DnsAnswersTest, a_chain_of_aliases_comes_with_its_addresses) {
-  put_aliases("one", {"two.service.hearsay", "down.service.consul", "one.service.consul"});
+  put_aliases("one", {"two.service.hearsay", "down.service.consul"});
   for (const std::string end : {"v1.blue.web.service.dc1.consul.", "0a000001.addr.consul.", "N1.node.hearsay."}) {
     put_aliases("two", {end});
     const std::string second = "two.service.hearsay. 0 CNAME " + end;
@@ -224,10 +225,18 @@ TEST_F(DnsAnswersTest, a_chain_of_aliases_comes_with_its_addresses) {
 
 TEST_F(DnsAnswersTest, an_alias_that_leads_nowhere_is_not_handed_out) {
   put_aliases("one", {"two.service.consul"});
-  for (const char* end : {"one.service.hearsay", "two.service.consul", "down.service.consul", "n9.node.consul"}) {
+  for (const char* end : {"one.service.hearsay", "down.service.consul", "n9.node.consul"}) {
     put_aliases("two", {end});
     EXPECT_EQ(code("one.service.consul"), Code::name_error) << end;
     EXPECT_EQ(code("one.service.consul", Type::srv), Code::name_error) << end;
+  }
+}
+
+TEST_F(DnsAnswersTest, the_name_of_its_own_service_stands_for_the_member) {
+  for (const char* name : {"one.service.consul", "One.service.dc1.hearsay."}) {
+    put_aliases("one", {name});
+    directory_.services["one"].instances[0].service = "one";
+    EXPECT_THAT(answers("one.service.consul", Type::a), ElementsAre("A 10.0.0.1")) << name;
   }
 }
 
@@ -341,12 +350,12 @@ TEST_F(DnsAnswersTest, a_long_answer_is_cut_to_places_with_their_addresses) {
     std::uint16_t edns_bytes;
     std::size_t answers_min;
   } cases[] = {{0, 7}, {1232, 19}, {8192, 130}};
-  for (const auto& one : cases) {
-    const Bytes message = respond("large.service.consul", Type::srv, one.edns_bytes);
-    EXPECT_LE(message.size(), std::max<std::size_t>(one.edns_bytes, 512));
+  for (const auto& example : cases) {
+    const Bytes message = respond("large.service.consul", Type::srv, example.edns_bytes);
+    EXPECT_LE(message.size(), std::max<std::size_t>(example.edns_bytes, 512));
     const auto answer = dns::read_answer(message);
     EXPECT_TRUE(answer.truncated);
-    EXPECT_GE(answer.answers().size(), one.answers_min);
+    EXPECT_GE(answer.answers().size(), example.answers_min);
     EXPECT_EQ(answer.answers().size(), answer.additional().size());
   }
   const auto all = dns::read_answer(respond("large.service.consul", Type::srv, 0, dns::Transport::stream));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/checks/consul_names.h"
 #include "base/ascii.h"
 #include "hearsay/state.h"
 
@@ -117,9 +118,10 @@ std::optional<std::string> ClusterDirectory::pick_datacenter(const std::string& 
 }
 
 std::shared_ptr<const ServiceRecords> ClusterDirectory::service(const std::string& name) {
-  auto view = cluster_.read(ReadService{name});
+  const std::string key = catalogue_name_of(name);
+  auto view = cluster_.read(ReadService{key});
   if (!view || view->instances.empty()) return nullptr;
-  if (const auto known = services_.find(name); known != services_.end() && known->second.view == view)
+  if (const auto known = services_.find(key); known != services_.end() && known->second.view == view)
     return known->second.records;
   // StateChanged comes later, and the targets must be found in their new data centre at once.
   for (const FoundInstance& instance : view->instances) {
@@ -127,7 +129,7 @@ std::shared_ptr<const ServiceRecords> ClusterDirectory::service(const std::strin
     if (entry != nullptr && entry->member.datacenter != datacenter_of(instance)) read_datacenter(*entry);
   }
   auto records = std::make_shared<const ServiceRecords>(make_service_records(*view, zone_, only_passing_, *this));
-  services_[name] = {std::move(view), records};
+  services_[key] = {std::move(view), records};
   return records;
 }
 

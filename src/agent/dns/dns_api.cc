@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/ip/udp.hpp>
 #include <boost/asio/post.hpp>
 #include <chrono>
 #include <random>
+#include <utility>
 
 #include "agent/dns/answers.h"
 #include "agent/dns/cluster_directory.h"
@@ -33,18 +36,9 @@ std::uint64_t dns_seed() {
 }
 
 Result<DnsZone> make_zone(const DnsOptions& options) {
+  if (auto error = validate_dns_domain(options.domain)) return Failure(*std::move(error));
+  if (auto error = validate_dns_datacenter(options.datacenter)) return Failure(*std::move(error));
   const std::string domain = base::lower_case(dns::make_name(options.domain));
-  // The names of members and services need the rest.
-  if (domain.empty() || domain.size() > 100 || !dns::is_host_name(options.domain)) {
-    return fail(Errc::invalid_config, "\"" + options.domain + "\" cannot be a domain",
-                "choose letters, digits and '-' with dots between them, as in dns_domain = \"hearsay\"");
-  }
-  const std::string datacenter = base::lower_case(options.datacenter);
-  if (!dns::is_host_name(datacenter) || dns::labels_of(dns::make_name(datacenter)).size() != 1 ||
-      datacenter.ends_with('.')) {
-    return fail(Errc::invalid_config, "\"" + options.datacenter + "\" cannot be a datacenter in DNS",
-                "choose at most 63 letters, digits and '-', such as \"dc1\"");
-  }
   DnsZone zone{{}, ttl_seconds(options.ttl), ttl_seconds(options.negative_ttl)};
   const std::string consul = dns::make_name("consul");
   if (domain != consul) zone.domains.push_back(domain);
@@ -52,8 +46,21 @@ Result<DnsZone> make_zone(const DnsOptions& options) {
   return zone;
 }
 
-Error listen_error(Error error, const Address& listen) {
-  const bool is_taken = error.cause.ends_with("is already in use");
+// An Error has no errno, so the system is asked again.
+template <class Protocol>
+bool is_in_use(boost::asio::io_context& loop, const Address& address) {
+  boost::system::error_code error;
+  const typename Protocol::endpoint place(boost::asio::ip::make_address(ip_to_string(address), error),
+                                          address.port);
+  typename Protocol::socket socket(loop);
+  if (!error) socket.open(place.protocol(), error);
+  if (!error) socket.bind(place, error);
+  return error == boost::asio::error::address_in_use;
+}
+
+Error listen_error(boost::asio::io_context& loop, Error error, const Address& listen) {
+  const bool is_taken =
+      is_in_use<boost::asio::ip::udp>(loop, listen) || is_in_use<boost::asio::ip::tcp>(loop, listen);
   error.cause = "cannot answer DNS on " + to_string(listen) + ": " + error.cause;
   if (is_taken && listen.port == kConsulsDnsPort) {
     error.cause =
@@ -105,9 +112,20 @@ struct DnsApi::Impl {
   std::unique_ptr<dns::Server> server;
 };
 
-std::optional<Error> fault_of(const DnsOptions& options) {
-  const auto zone = make_zone(options);
-  return zone ? std::nullopt : std::optional(zone.error());
+std::optional<Error> validate_dns_domain(const std::string& domain) {
+  const std::string name = dns::make_name(domain);
+  // The names of members and services need the rest.
+  if (!name.empty() && name.size() <= 100 && dns::is_host_name(domain)) return std::nullopt;
+  return Error{Errc::invalid_config, "\"" + domain + "\" cannot be a domain",
+               "choose letters, digits and '-' with dots between them, as in dns_domain = \"hearsay\""};
+}
+
+std::optional<Error> validate_dns_datacenter(const std::string& datacenter) {
+  const std::string label = base::lower_case(datacenter);
+  if (dns::is_host_name(label) && dns::labels_of(dns::make_name(label)).size() == 1 && !label.ends_with('.'))
+    return std::nullopt;
+  return Error{Errc::invalid_config, "\"" + datacenter + "\" cannot be a datacenter in DNS",
+               "choose at most 63 letters, digits and '-', such as \"dc1\""};
 }
 
 Result<std::unique_ptr<DnsApi>> DnsApi::start(boost::asio::io_context& loop, Cluster& cluster, DnsOptions options) {
@@ -125,7 +143,7 @@ Result<std::unique_ptr<DnsApi>> DnsApi::start(boost::asio::io_context& loop, Clu
     if (level != Level::whole && denies) answer.set_code(dns::Code::server_failure);
   };
   auto server = dns::Server::start(loop, options.listen, handler);
-  if (!server) return Failure(listen_error(server.error(), options.listen));
+  if (!server) return Failure(listen_error(loop, server.error(), options.listen));
   impl->server = std::move(*server);
   // The node must be read on the loop's thread, which may not run yet.
   boost::asio::post(loop, [weak = std::weak_ptr(impl)] {

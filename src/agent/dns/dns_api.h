@@ -36,8 +36,9 @@ struct DnsOptions {
   FindCompleteness completeness{};
 };
 
-// What is wrong with the domain or the datacenter; none: start() accepts both.
-std::optional<Error> fault_of(const DnsOptions& options);
+// None: DnsApi::start accepts it.
+std::optional<Error> validate_dns_domain(const std::string& domain);
+std::optional<Error> validate_dns_datacenter(const std::string& datacenter);
 
 struct DnsFigures : dns::ServerCounters {
   static constexpr std::string_view kKind = "dns";

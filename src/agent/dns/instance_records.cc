@@ -10,6 +10,21 @@
 #include "dns/name.h"
 
 namespace hearsay::agent {
+namespace {
+
+// Such an address is meant for clients of the API. As an alias, it would lead to itself.
+bool has_own_name_as_address(const FoundInstance& instance, const DnsZone& zone) {
+  const std::string address = base::lower_case(instance.address);
+  const std::string service = base::lower_case(instance.service);
+  if (!address.starts_with(service + ".service.")) return false;
+  const std::string name = dns::make_name(address);
+  if (name.empty()) return false;
+  const DnsLookup lookup = read_dns_name(name, zone);
+  return lookup.kind == DnsLookup::Kind::service && lookup.name == service &&
+         (lookup.datacenter.empty() || lookup.datacenter == datacenter_of(instance));
+}
+
+}  // namespace
 
 DnsWeights::DnsWeights(std::span<const InstanceRecord* const> instances) {
   constexpr std::uint32_t kStepsMax = 255;
@@ -37,7 +52,7 @@ ServiceRecords make_service_records(const ServiceView& service, const DnsZone& z
     if (instance.overall() > (only_passing ? Health::passing : Health::warning)) continue;
     InstanceRecord record;
     record.datacenter = datacenter_of(instance);
-    if (instance.address.empty()) {
+    if (instance.address.empty() || has_own_name_as_address(instance, zone)) {
       record.address = instance.member_address.machine();
       record.target = directory.name_of(instance.member, record.address, record.datacenter);
     } else if (const auto address = parse_address(instance.address, 0)) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 
+#include "base/hex.h"
 #include "dns/name.h"
 
 namespace hearsay::agent {
@@ -16,7 +17,6 @@ using LabelSpan = std::span<const std::string_view>;
 
 constexpr std::string_view kV4Owners("\7in-addr\4arpa\0", 14);
 constexpr std::string_view kV6Owners("\3ip6\4arpa\0", 10);
-constexpr std::string_view kHexDigits = "0123456789abcdef";
 
 std::string joined_labels(LabelSpan labels) {
   std::string out;
@@ -116,14 +116,7 @@ DnsLookup read_below_domain(LabelSpan labels) {
   return found;
 }
 
-std::string hex_text(const Address& address) {
-  std::string out;
-  for (const std::uint8_t byte : address.ip_view()) {
-    out += kHexDigits[byte >> 4];
-    out += kHexDigits[byte & 15];
-  }
-  return out;
-}
+std::string hex_text(const Address& address) { return base::to_hex(address.ip_view()); }
 
 }  // namespace
 

@@ -51,7 +51,7 @@ OutsideAddresses OutsideNames::find(const std::string& name, bool may_wait) {
   if (found == entries_.end() || found->second->expires < now) {
     if (!may_wait) return {};
     if (entries_.size() >= kOutsideNamesMax)
-      std::erase_if(entries_, [now](const auto& one) { return one.second->expires < now; });
+      std::erase_if(entries_, [now](const auto& entry) { return entry.second->expires < now; });
     if (entries_.size() >= kOutsideNamesMax) return {};
     found = entries_.insert_or_assign(name, std::make_shared<Entry>(loop_)).first;
     const std::weak_ptr<Entry> weak = found->second;

@@ -1,6 +1,6 @@
 #include "agent/handlers/notices.h"
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 
 namespace hearsay::agent {
 namespace {
@@ -22,12 +22,12 @@ void HandlerEnded::fields(Fields& to) const {
   to.flag("late", ended.late);
   to.number("took_ms", static_cast<std::uint64_t>(in_ms(ended.took).count()));
   to.text("last_words", ended.last_words);
-  if (!ended.fault.empty()) to.text("fault", ended.fault);
+  if (!ended.error.empty()) to.text("fault", ended.error);
 }
 
 std::string HandlerEnded::line() const {
-  if (!ended.fault.empty()) return program + " did not start on " + news + ": " + ended.fault;
-  const std::string after = " after " + duration_text(in_ms(ended.took)) + " on " + news;
+  if (!ended.error.empty()) return program + " did not start on " + news + ": " + ended.error;
+  const std::string after = " after " + base::duration_text(in_ms(ended.took)) + " on " + news;
   std::string words = ended.last_words.empty() ? "" : ": " + ended.last_words;
   if (!shell_line.empty()) words += " (it runs `" + shell_line.substr(0, kShellLineBytesShown) + "`)";
   if (ended.hurried) {

@@ -254,7 +254,7 @@ std::shared_ptr<Program> Program::start(asio::io_context& loop, asio::thread_poo
 void Program::on_started(Result<std::shared_ptr<Process>> process) {
   if (!process) {
     Ended ended;
-    ended.fault = process.error().cause + "; " + process.error().cure;
+    ended.error = process.error().cause + "; " + process.error().cure;
     return std::exchange(done_, nullptr)(std::move(ended));
   }
   process_ = std::move(*process);

@@ -36,7 +36,7 @@ struct Job {
 };
 
 struct Ended {
-  std::string fault;     // why it could not be started; empty: it was
+  std::string error;     // why it could not be started; empty: it was
   int status = 0;        // exit status; 0 if a signal ended it
   int signal = 0;        // the signal that ended it
   bool late = false;     // the timeout has passed
@@ -46,7 +46,7 @@ struct Ended {
   bool more_output = false;  // more than is kept
   std::string last_words;    // the last line on standard error
 
-  bool well() const { return fault.empty() && status == 0 && signal == 0 && !late; }
+  bool well() const { return error.empty() && status == 0 && signal == 0 && !late; }
 };
 
 // Belongs to the loop's thread. The destructor kills the program.

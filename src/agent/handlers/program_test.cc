@@ -105,9 +105,9 @@ TEST(Program, of_a_flood_only_the_beginning_is_kept) {
 
 TEST(Program, what_cannot_be_started_says_why) {
   const Ended missing = run({{"/nowhere/at/all"}, {}, {}, kLong});
-  EXPECT_THAT(missing.fault, StartsWith("cannot run /nowhere/at/all"));
+  EXPECT_THAT(missing.error, StartsWith("cannot run /nowhere/at/all"));
   EXPECT_FALSE(missing.well());
-  EXPECT_THAT(run({{"/etc/passwd"}, {}, {}, kLong}).fault, EndsWith("check its rights"));
+  EXPECT_THAT(run({{"/etc/passwd"}, {}, {}, kLong}).error, EndsWith("check its rights"));
 }
 
 TEST(Program, dropping_its_handle_ends_the_program) {

@@ -57,12 +57,12 @@ std::string identity_of(const Handler& handler) {
 std::string encode_news(const std::vector<SavedNews>& news) {
   json::array all;
   std::size_t bytes = 0;
-  for (auto one = news.rbegin(); one != news.rend(); ++one) {
-    json::object view{{"handler", one->handler},
-                      {"about", encoded(one->about)},
-                      {"environment", texts_view(one->environment)},
-                      {"input", encoded(one->input)},
-                      {"lines", texts_view(one->lines)}};
+  for (auto item = news.rbegin(); item != news.rend(); ++item) {
+    json::object view{{"handler", item->handler},
+                      {"about", encoded(item->about)},
+                      {"environment", texts_view(item->environment)},
+                      {"input", encoded(item->input)},
+                      {"lines", texts_view(item->lines)}};
     bytes += json::serialize(view).size();
     if (bytes > kSavedNewsBytesMax) break;
     all.emplace_back(std::move(view));
@@ -85,17 +85,17 @@ std::vector<SavedNews> decode_news(std::string_view text) {
     const auto* about = field("about");
     const auto* input = field("input");
     if (handler == nullptr || !handler->is_string() || about == nullptr || input == nullptr) return {};
-    SavedNews one;
-    one.handler.assign(handler->get_string().data(), handler->get_string().size());
+    SavedNews item;
+    item.handler.assign(handler->get_string().data(), handler->get_string().size());
     auto read_about = decoded(*about);
     auto read_input = decoded(*input);
-    if (!read_about || !read_input || !read_texts(field("environment"), one.environment) ||
-        !read_texts(field("lines"), one.lines)) {
+    if (!read_about || !read_input || !read_texts(field("environment"), item.environment) ||
+        !read_texts(field("lines"), item.lines)) {
       return {};
     }
-    one.about = *std::move(read_about);
-    one.input = *std::move(read_input);
-    news.push_back(std::move(one));
+    item.about = *std::move(read_about);
+    item.input = *std::move(read_input);
+    news.push_back(std::move(item));
   }
   return news;
 }

@@ -142,10 +142,10 @@ void Elector::on_answer(const Answer& answer) {
   if (!answer) {
     // This error also means that nobody leads.
     if (election_.of == Election::Of::patroni && answer.error().code == Errc::not_found) step_down();
-    return complain(&answer.error());
+    return log_error(&answer.error());
   }
   if (!*answer) {
-    complain(nullptr);
+    log_error(nullptr);
     return step_down();
   }
   const Winner& winner = **answer;
@@ -153,7 +153,7 @@ void Elector::on_answer(const Answer& answer) {
     const Error error{Errc::refused,
                       "etcd names the revision " + std::to_string(winner.epoch) + ", which none reaches",
                       "is there something between this agent and etcd?"};
-    return complain(&error);
+    return log_error(&error);
   }
   TakeLead lead{election_.name, election_.first_epoch + winner.epoch, winner.address, winner.lasts, winner.asked};
   said_ = lead.epoch;
@@ -161,7 +161,7 @@ void Elector::on_answer(const Answer& answer) {
     const auto self = weak.lock();
     if (self && !taken && taken.error().code == Errc::wrong_state) self->stand_anew(epoch);
     // timed_out: etcd's answer came too late. The next one counts.
-    if (self) self->complain(taken || taken.error().code == Errc::timed_out ? nullptr : &taken.error());
+    if (self) self->log_error(taken || taken.error().code == Errc::timed_out ? nullptr : &taken.error());
   });
 }
 
@@ -177,12 +177,12 @@ void Elector::step_down() {
   if (said_ != 0) cluster_.ask(StepDown{election_.name, std::exchange(said_, 0)});
 }
 
-void Elector::complain(const Error* error) {
-  const std::string fault = error == nullptr ? "" : describe(*error);
-  if (fault == fault_) return;
-  fault_ = fault;
+void Elector::log_error(const Error* error) {
+  const std::string message = error == nullptr ? "" : describe(*error);
+  if (message == error_) return;
+  error_ = message;
   if (error == nullptr) return log_.info("leader " + election_.name + ": all is well again");
-  log_.warning("leader " + election_.name + ": " + fault);
+  log_.warning("leader " + election_.name + ": " + message);
 }
 
 void Elector::stop(std::function<void()> done) {
@@ -204,7 +204,8 @@ void Elections::configure(const std::vector<Election>& elections) {
   auto before = std::exchange(electors_, {});
   for (const Election& election : elections) {
     if (election.has_voters()) continue;
-    const auto same = std::ranges::find_if(before, [&](const auto& one) { return one->election() == election; });
+    const auto same =
+        std::ranges::find_if(before, [&](const auto& running) { return running->election() == election; });
     if (same != before.end()) {
       electors_.push_back(std::move(*same));
       before.erase(same);

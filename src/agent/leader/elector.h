@@ -59,7 +59,7 @@ class Elector : public std::enable_shared_from_this<Elector> {
   // Requests a new epoch. Call if the members refuse the one that etcd gave us, because it is over or belongs to
   // another program.
   void stand_anew(std::uint64_t epoch);
-  void complain(const Error* error);
+  void log_error(const Error* error);
 
   boost::asio::io_context& loop_;
   Cluster& cluster_;
@@ -68,7 +68,7 @@ class Elector : public std::enable_shared_from_this<Elector> {
   const Election election_;
 
   std::uint64_t said_ = 0;  // the epoch that we have declared; 0: none
-  std::string fault_;       // the last one that was logged
+  std::string error_;       // the last one that was logged
   bool stopping_ = false;
   boost::asio::steady_timer next_;
 

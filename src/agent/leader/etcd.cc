@@ -59,9 +59,9 @@ bool is_of_etcd(const json::object& answer) {
 Etcd::Found first_of(const json::object& range) {
   const auto* all = range.if_contains("kvs");
   if (all == nullptr || !all->is_array() || all->get_array().empty()) return std::nullopt;
-  const auto& one = all->get_array().front();
-  if (!one.is_object()) return std::nullopt;
-  const json::object& entry = one.get_object();
+  const auto& first = all->get_array().front();
+  if (!first.is_object()) return std::nullopt;
+  const json::object& entry = first.get_object();
   return Etcd::Entry{text_in(entry, "key"), text_in(entry, "value"),
                      static_cast<std::uint64_t>(whole(entry, "create_revision"))};
 }
@@ -123,8 +123,8 @@ constexpr KnownWords kRefusals[] = {
 };
 
 Failure<Error> refused(const http::Endpoint& place, unsigned status, std::string_view words) {
-  const auto* known =
-      std::ranges::find_if(kRefusals, [&](const KnownWords& one) { return words.find(one.words) != words.npos; });
+  const auto* known = std::ranges::find_if(
+      kRefusals, [&](const KnownWords& refusal) { return words.find(refusal.words) != words.npos; });
   const bool is_known = known != std::end(kRefusals);
   const Errc code = is_known ? known->code : status == 404 ? Errc::not_found : Errc::refused;
   return fail(code, "etcd at " + to_string(place) + " refuses: " + http::clean_text(words.substr(0, kErrorToldMax)),

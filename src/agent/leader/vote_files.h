@@ -8,8 +8,10 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <variant>
 
 #include "hearsay/voting.h"
+#include "runtime/disk/vote_file.h"
 #include "runtime/net/background_task.h"
 
 namespace hearsay::agent {
@@ -17,18 +19,17 @@ namespace hearsay::agent {
 // Belongs to the loop's thread. Calls back on it, and never after it was destroyed.
 class VoteFiles {
  public:
-  // As disk::VoteFile::load. After a write it has no vote, only the error.
-  using Found = Result<std::optional<KeptVote>>;
-  using Done = std::function<void(const Found&)>;
+  using Found = Result<disk::VoteFile::ForJoin>;
 
   VoteFiles(boost::asio::io_context& loop, std::string data_dir, std::string member);
-  void load(const std::string& election, Done done);
-  void save(const std::string& election, const KeptVote& vote, Done done);
+  void load(const std::string& election, std::function<void(const Found&)> done);
+  void save(const KeepVote& request, std::function<void(const VoteKept&)> done);
 
  private:
+  using Outcome = std::variant<Found, VoteKept>;
   struct Job {
-    std::function<Found()> work;
-    Done done;
+    net::BackgroundTask<Outcome>::Work work;
+    net::BackgroundTask<Outcome>::Done done;
   };
   void push(Job job);
   void run_first();
@@ -36,7 +37,7 @@ class VoteFiles {
   std::string data_dir_;
   std::string member_;
   std::deque<Job> jobs_;  // the first one runs
-  net::BackgroundTask<Found> task_;
+  net::BackgroundTask<Outcome> task_;
 };
 
 }  // namespace hearsay::agent

@@ -7,7 +7,7 @@ namespace hearsay::agent {
 namespace {
 
 constexpr std::chrono::seconds kElectionLook{1};
-// Troubles are not logged before so many looks, because a member that starts has not met the voters yet.
+// Warnings are not logged before so many looks, because a member that starts has not met the voters yet.
 constexpr unsigned kLooksUnlogged = 3;
 // A leader that ends keeps running for this time, so that the others hear of it, and get its vote.
 constexpr std::chrono::milliseconds kHandOver{1000};
@@ -64,13 +64,13 @@ void VotedElections::load(Entry& entry) {
 void VotedElections::on_loaded(const std::string& name, std::uint64_t number, const VoteFiles::Found& found) {
   const auto entry = entries_.find(name);
   if (entry == entries_.end() || entry->second.load != number) return;
-  if (!found && found.error().code != Errc::invalid_argument) {
+  if (!found) {
     entry->second.file = Entry::File::unread;
     return log_.error("leader " + name + ": this member does not vote: " + describe(found.error()));
   }
-  if (!found) log_.warning("leader " + name + ": " + describe(found.error()));
+  if (!found->warning.empty()) log_.warning("leader " + name + ": " + found->warning);
   entry->second.file = Entry::File::read;
-  join(entry->second, found ? *found : std::nullopt);
+  join(entry->second, found->vote);
 }
 
 void VotedElections::join(Entry& entry, std::optional<KeptVote> kept) {
@@ -86,10 +86,7 @@ void VotedElections::join(Entry& entry, std::optional<KeptVote> kept) {
 }
 
 void VotedElections::save_vote(const KeepVote& keep) {
-  if (!files_) return;
-  files_->save(keep.name, keep.vote, [this, name = keep.name, number = keep.number](const VoteFiles::Found& saved) {
-    cluster_.ask(VoteKept{name, number, saved ? "" : describe(saved.error())});
-  });
+  if (files_) files_->save(keep, [this](const VoteKept& kept) { cluster_.ask(kept); });
 }
 
 std::string VotedElections::address_now(const Election& election) const {
@@ -124,20 +121,20 @@ void VotedElections::check_elections() {
   }
   for (const ElectionStatus& status : cluster_.read(ReadElections{})) {
     const auto entry = entries_.find(status.name);
-    if (entry != entries_.end()) log_troubles(entry->second, status.troubles);
+    if (entry != entries_.end()) log_warnings(entry->second, status.troubles);
   }
   look_later();
 }
 
-void VotedElections::log_troubles(Entry& entry, const std::vector<std::string>& troubles) {
+void VotedElections::log_warnings(Entry& entry, const std::vector<std::string>& warnings) {
   if (entry.looks < kLooksUnlogged) ++entry.looks;
   if (entry.looks < kLooksUnlogged) return;
   const std::string head = "leader " + entry.election.name + ": ";
-  for (const std::string& trouble : troubles) {
-    if (std::ranges::find(entry.logged, trouble) == entry.logged.end()) log_.warning(head + trouble);
+  for (const std::string& warning : warnings) {
+    if (std::ranges::find(entry.logged, warning) == entry.logged.end()) log_.warning(head + warning);
   }
-  if (troubles.empty() && !entry.logged.empty()) log_.info(head + "all is well again");
-  entry.logged = troubles;
+  if (warnings.empty() && !entry.logged.empty()) log_.info(head + "all is well again");
+  entry.logged = warnings;
 }
 
 void VotedElections::stop(std::function<void()> done) {

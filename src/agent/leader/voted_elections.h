@@ -1,5 +1,5 @@
 // The [[leader]] tables that have `voters`. The node holds these elections (hearsay/voting.h). This gives it the
-// configuration, keeps its votes, tells it whether the local service listens, and logs its troubles.
+// configuration, keeps its votes, tells it whether the local service listens, and logs its warnings.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -41,7 +41,7 @@ class VotedElections : public std::enable_shared_from_this<VotedElections> {
     std::uint64_t load = 0;  // the number of its read
     std::string address{};   // that the node was given
     unsigned looks = 0;
-    std::vector<std::string> logged{};  // troubles
+    std::vector<std::string> logged{};  // warnings
   };
 
   void load(Entry& entry);
@@ -52,7 +52,7 @@ class VotedElections : public std::enable_shared_from_this<VotedElections> {
   void watch_listeners();
   void look_later();
   void check_elections();
-  void log_troubles(Entry& entry, const std::vector<std::string>& troubles);
+  void log_warnings(Entry& entry, const std::vector<std::string>& warnings);
 
   Cluster& cluster_;
   Log& log_;

@@ -7,10 +7,12 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/string_view.hpp>
 #include <cstdlib>
+#include <optional>
 #include <utility>
+#include <variant>
 
 #include "agent/handlers/notices.h"
-#include "agent/text.h"
+#include "api/text.h"
 #include "hearsay/files.h"
 #include "hearsay/identity.h"
 #include "hearsay/leader.h"
@@ -43,10 +45,10 @@ std::string_view colour_of(LogLevel level) {
 }
 
 bool are_same_file(int a, int b) {
-  struct stat one {};
-  struct stat other {};
-  return ::fstat(a, &one) == 0 && ::fstat(b, &other) == 0 && one.st_dev == other.st_dev &&
-         one.st_ino == other.st_ino;
+  struct stat first {};
+  struct stat second {};
+  return ::fstat(a, &first) == 0 && ::fstat(b, &second) == 0 && first.st_dev == second.st_dev &&
+         first.st_ino == second.st_ino;
 }
 
 // systemd names the stream that it has connected to the journal. A shell in between may have redirected ours.
@@ -69,14 +71,52 @@ std::string in_colour(std::string record, LogLevel level) {
   return record.insert(begin, colour_of(level));
 }
 
+LogLevel warning_if(bool needs_attention) { return needs_attention ? LogLevel::warning : LogLevel::info; }
+
+// None: it is not about members, links or keys.
+std::optional<LogLevel> level_of_membership(const Notice& notice) {
+  if (const auto* change = std::get_if<MemberChange>(&notice.body))
+    return warning_if(change->what == MemberChange::What::failed || change->what == MemberChange::What::suspected);
+  if (const auto* link = std::get_if<LinkChange>(&notice.body))
+    return warning_if(link->what == LinkChange::What::broken);
+  if (const auto* catch_up = std::get_if<CatchUp>(&notice.body))
+    return warning_if(catch_up->stage == CatchUp::Stage::given_up);
+  if (std::holds_alternative<KeysChanged>(notice.body)) return LogLevel::info;
+  // Every member answers a change of keys, so only the failures are worth a line each.
+  if (const auto* answer = std::get_if<KeyAnswer>(&notice.body))
+    return answer->result == KeyAnswer::Result::done ? LogLevel::debug : LogLevel::warning;
+  if (std::holds_alternative<Defunct>(notice.body)) return LogLevel::error;
+  return std::nullopt;
+}
+
+// The few reports of features that an operator should see. None: it is another notice.
+std::optional<LogLevel> level_of_feature(const Notice& notice) {
+  if (const auto* ended = notice.as<HandlerEnded>()) return warning_if(!ended->ended.well());
+  if (notice.as<HandlerWarning>() != nullptr) return LogLevel::warning;
+  if (notice.as<FileArrived>() != nullptr) return LogLevel::info;
+  if (const auto* changed = notice.as<IdentityChanged>()) return warning_if(changed->identity.revoked);
+  if (const auto* changed = notice.as<RolloutChanged>())
+    return warning_if(changed->rollout.state == Rollout::State::halted);
+  if (const auto* zone = notice.as<ZoneChanged>()) return warning_if(zone->cut_off);
+  if (const auto* changed = notice.as<LeaderChanged>())
+    return warning_if(!changed->leader.leads() || !changed->leader.rival.empty());
+  return std::nullopt;
+}
+
+// Answers reach their caller anyway, and the other reports come with every write or event.
+bool is_routine(const Notice& notice) {
+  return std::holds_alternative<CommandDone>(notice.body) || std::holds_alternative<Explanation>(notice.body) ||
+         std::holds_alternative<PartOfAnswer>(notice.body) || std::holds_alternative<ServiceReport>(notice.body);
+}
+
 }  // namespace
 
 std::string format_record(LogFormat format, WallTime time, LogLevel level, std::string_view line) {
   if (format == LogFormat::json) {
-    return fmt::format(R"({{"time":"{}","level":"{}","line":{}}})", time_text(time), name_of(level),
+    return fmt::format(R"({{"time":"{}","level":"{}","line":{}}})", api::time_text(time), name_of(level),
                        boost::json::serialize(boost::json::string_view(http::clean_text(line))));
   }
-  return fmt::format("{} {:<7} {}", time_text(time), name_of(level), printable(line));
+  return fmt::format("{} {:<7} {}", api::time_text(time), name_of(level), api::printable(line));
 }
 
 void LogFigures::fields(Fields& to) const {
@@ -93,7 +133,7 @@ Log::Log(LogLevel level, LogFormat format)
       errors_(STDERR_FILENO, [format, journal = journal_](std::uint64_t dropped) {
         const std::string lines = dropped == 1 ? "1 line is" : std::to_string(dropped) + " lines are";
         const std::string record =
-            format_record(format, wall_now(), LogLevel::warning,
+            format_record(format, api::wall_now(), LogLevel::warning,
                           lines + " missing here: nobody read this log, or it could not be written");
         return (journal ? for_journal(record, format, LogLevel::warning) : record) + "\n";
       }) {}
@@ -107,7 +147,7 @@ void Log::write(LogLevel level, std::string_view line) {
   if (const std::lock_guard lock(listener_mutex_); listener_) listener_(level, line);
   if (level < level_) return;
   if (syslog_) syslog_->write(level, line);
-  std::string record = format_record(format_, wall_now(), level, line);
+  std::string record = format_record(format_, api::wall_now(), level, line);
   if (colour_) record = in_colour(std::move(record), level);
   if (journal_) record = for_journal(record, format_, level);
   errors_.write(std::move(record) + "\n");
@@ -120,36 +160,9 @@ void Log::print(std::string text) {
 }
 
 LogLevel level_of(const Notice& notice) {
-  if (const auto* change = std::get_if<MemberChange>(&notice.body)) {
-    const bool bad = change->what == MemberChange::What::failed || change->what == MemberChange::What::suspected;
-    return bad ? LogLevel::warning : LogLevel::info;
-  }
-  if (const auto* link = std::get_if<LinkChange>(&notice.body)) {
-    return link->what == LinkChange::What::broken ? LogLevel::warning : LogLevel::info;
-  }
-  if (std::holds_alternative<CommandDone>(notice.body)) return LogLevel::debug;
-  if (std::holds_alternative<KeysChanged>(notice.body)) return LogLevel::info;
-  if (const auto* catch_up = std::get_if<CatchUp>(&notice.body))
-    return catch_up->stage == CatchUp::Stage::given_up ? LogLevel::warning : LogLevel::info;
-  if (const auto* answer = std::get_if<KeyAnswer>(&notice.body)) {
-    return answer->result == KeyAnswer::Result::done ? LogLevel::debug : LogLevel::warning;
-  }
-  if (std::holds_alternative<Explanation>(notice.body)) return LogLevel::debug;
-  if (const auto* ended = notice.as<HandlerEnded>())
-    return ended->ended.well() ? LogLevel::info : LogLevel::warning;
-  if (notice.as<FileArrived>() != nullptr) return LogLevel::info;
-  if (const auto* changed = notice.as<IdentityChanged>())
-    return changed->identity.revoked ? LogLevel::warning : LogLevel::info;
-  if (const auto* changed = notice.as<RolloutChanged>())
-    return changed->rollout.state == Rollout::State::halted ? LogLevel::warning : LogLevel::info;
-  if (notice.as<HandlerWarning>() != nullptr) return LogLevel::warning;
-  if (const auto* zone = notice.as<ZoneChanged>()) return zone->cut_off ? LogLevel::warning : LogLevel::info;
-  if (const auto* leader = notice.as<LeaderChanged>())
-    return leader->leader.leads() && leader->leader.rival.empty() ? LogLevel::info : LogLevel::warning;
-  if (std::holds_alternative<ServiceReport>(notice.body) || std::holds_alternative<PartOfAnswer>(notice.body))
-    return LogLevel::debug;
-  if (std::holds_alternative<Defunct>(notice.body)) return LogLevel::error;
-  return LogLevel::warning;
+  if (const auto level = level_of_membership(notice)) return *level;
+  if (const auto level = level_of_feature(notice)) return *level;
+  return is_routine(notice) ? LogLevel::debug : LogLevel::warning;
 }
 
 }  // namespace hearsay::agent

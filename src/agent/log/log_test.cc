@@ -39,7 +39,7 @@ TEST(Log, a_json_record_reads_back) {
   EXPECT_EQ(value.at("line").as_string(), "say \"hi\"\n\xef\xbf\xbd");
 }
 
-TEST(Log, trouble_is_louder_than_news) {
+TEST(Log, warnings_are_louder_than_news) {
   const auto level = [](auto body) { return level_of(Notice{{}, std::move(body)}); };
   MemberChange change;
   EXPECT_EQ(level(change), LogLevel::info);

@@ -1,4 +1,4 @@
-// Decides which notices are logged. A member that changes all the time, by a fault or on purpose, must not fill
+// Decides which notices are logged. A member that changes all the time, by a bug or on purpose, must not fill
 // every disk; nor must a program that runs on others' messages. So the first changes and runs in ten seconds are
 // logged one by one, and the others as one sum.
 #pragma once

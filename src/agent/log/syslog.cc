@@ -12,7 +12,7 @@
 #include <memory>
 #include <utility>
 
-#include "agent/text.h"
+#include "api/text.h"
 #include "base/ascii.h"
 #include "dns/name.h"
 #include "runtime/net/socket.h"
@@ -85,7 +85,7 @@ std::string Syslog::Format::record(LogLevel level, std::string_view line) const 
   char time[32];
   const std::size_t bytes = std::strftime(time, sizeof time, "%b %e %H:%M:%S", &local);
   return fmt::format("<{}>{} {}: {}\n", 8 * facility + syslog_severity_of(level), std::string_view(time, bytes),
-                     sender, printable(line.substr(0, kSyslogLineBytesMax)));
+                     sender, api::printable(line.substr(0, kSyslogLineBytesMax)));
 }
 
 Syslog::Syslog(int facility, const std::string& tag)

@@ -33,13 +33,13 @@ void HostCluster::leave(Done done) {
 }
 
 std::function<void()> HostCluster::ask_any(std::any command, AnyDone done, AnyPart part) {
-  std::optional<Error> fault = fault_of_published(command, *this);
+  std::optional<Error> error = validate_published(command, *this);
   if (ends_ && std::any_cast<FireEvent>(&command) != nullptr)
-    fault = Error{Errc::wrong_state, "this agent is leaving or ending", "fire the event at another member"};
+    error = Error{Errc::wrong_state, "this agent is leaving or ending", "fire the event at another member"};
   if (ends_ && std::any_cast<WriteKv>(&command) != nullptr)
-    fault = Error{Errc::wrong_state, "this agent is leaving or ending", "write through another member"};
-  if (!fault) return host_.ask_any(std::move(command), std::move(done), std::move(part));
-  if (done) done(Failure(*std::move(fault)));
+    error = Error{Errc::wrong_state, "this agent is leaving or ending", "write through another member"};
+  if (!error) return host_.ask_any(std::move(command), std::move(done), std::move(part));
+  if (done) done(Failure(*std::move(error)));
   return [] {};
 }
 

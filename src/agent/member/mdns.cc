@@ -64,12 +64,12 @@ class Mdns::Search : public std::enable_shared_from_this<Search> {
   void open_links() {
     const auto places = mdns_places(config_, advertised_());
     std::erase_if(links_, [&](const auto& link) { return !places.contains(link.first); });
-    std::string fault;
+    std::string error;
     for (const MdnsPlace& place : places) {
       if (links_.contains(place)) continue;
       auto link = MdnsLink::open(loop_, place, [this](ByteView message) { return on_message(message); });
       if (!link) {
-        fault = "mDNS does not work on " + describe(link.error());
+        error = "mDNS does not work on " + describe(link.error());
         continue;
       }
       links_[place] = *std::move(link);
@@ -77,14 +77,14 @@ class Mdns::Search : public std::enable_shared_from_this<Search> {
                 (place.v6 ? " (IPv6)" : " (IPv4)"));
     }
     if (places.empty()) {
-      fault = "mDNS has no interface" + (config_.interface.empty() ? "" : " " + config_.interface) +
+      error = "mDNS has no interface" + (config_.interface.empty() ? "" : " " + config_.interface) +
               " with an address so far; discover_interface chooses among " + net::interface_names();
     }
-    warn_once(link_fault_, fault);
+    warn_once(link_error_, error);
   }
 
-  void warn_once(std::string& last, const std::string& fault) {
-    if (fault != std::exchange(last, fault) && !fault.empty()) log_.warning(fault);
+  void warn_once(std::string& last, const std::string& error) {
+    if (error != std::exchange(last, error) && !error.empty()) log_.warning(error);
   }
 
   Bytes on_message(ByteView message) {
@@ -124,15 +124,16 @@ class Mdns::Search : public std::enable_shared_from_this<Search> {
       if (member.status != Status::failed && member.status != Status::left) strangers.erase(member.address);
     }
     std::vector<std::string> peers;
-    for (auto one = strangers.begin(); one != strangers.end() && joins_ < kMdnsJoinsMax; ++one, ++joins_)
-      peers.push_back(to_string(*one));
+    for (auto stranger = strangers.begin(); stranger != strangers.end() && joins_ < kMdnsJoinsMax;
+         ++stranger, ++joins_)
+      peers.push_back(to_string(*stranger));
     if (peers.empty()) return;
     const std::string names = base::listed(peers);
     cluster_.join(std::move(peers), [weak = weak_from_this(), names](const Result<std::uint32_t>& joined) {
       const auto self = weak.lock();
       if (!self) return;
       if (joined) self->log_.info("found " + names + " by mDNS, and joined");
-      self->warn_once(self->join_fault_,
+      self->warn_once(self->join_error_,
                       joined ? "" : "found " + names + " by mDNS, but could not join: " + describe(joined.error()));
     });
   }
@@ -151,8 +152,8 @@ class Mdns::Search : public std::enable_shared_from_this<Search> {
   std::size_t joins_ = 0;    // since the last question
   std::chrono::steady_clock::time_point second_ends_;
   std::size_t answers_ = 0;  // within this second
-  std::string link_fault_;
-  std::string join_fault_;
+  std::string link_error_;
+  std::string join_error_;
 };
 
 Mdns::Mdns(boost::asio::io_context& loop, Cluster& cluster, Log& log, const AgentConfig& config,

@@ -61,14 +61,14 @@ std::set<MdnsPlace> mdns_places(const DiscoverConfig& config, const Address& adv
   const Address chosen_by_system = net::source_towards(mdns_group({}));
   std::set<MdnsPlace> places;
   std::set<std::string> wanted{config.interface};
-  for (const ifaddrs* one = first; one != nullptr; one = one->ifa_next) {
-    if (one->ifa_addr == nullptr || (one->ifa_flags & IFF_UP) == 0) continue;
-    const bool v6 = one->ifa_addr->sa_family == AF_INET6;
-    const Address address = Address::from_system(one->ifa_addr, v6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in));
+  for (const ifaddrs* entry = first; entry != nullptr; entry = entry->ifa_next) {
+    if (entry->ifa_addr == nullptr || (entry->ifa_flags & IFF_UP) == 0) continue;
+    const bool v6 = entry->ifa_addr->sa_family == AF_INET6;
+    const Address address = Address::from_system(entry->ifa_addr, v6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in));
     if (!address.valid()) continue;
     if (config.interface.empty() && (same_ip(address, advertised) || same_ip(address, chosen_by_system)))
-      wanted.emplace(one->ifa_name);
-    if (v6 ? config.ipv6 : config.ipv4) places.insert({one->ifa_name, 0, v6});
+      wanted.emplace(entry->ifa_name);
+    if (v6 ? config.ipv6 : config.ipv4) places.insert({entry->ifa_name, 0, v6});
   }
   std::set<MdnsPlace> found;
   for (const MdnsPlace& place : places) {

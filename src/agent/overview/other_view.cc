@@ -8,8 +8,9 @@
 
 #include "agent/api/views.h"
 #include "agent/overview/summary.h"
-#include "agent/text.h"
 #include "api/json.h"
+#include "api/text.h"
+#include "base/duration_text.h"
 #include "base/utf8.h"
 #include "hearsay/queries.h"
 #include "http/json.h"
@@ -98,7 +99,7 @@ Result<api::View> other_view(const Round& round) {
   const std::string seen_by = http::clean_text(heard.member->name);
   if (heard.what == Heard::What::silent) {
     return fail(Errc::timed_out,
-                base::in_quotes(seen_by) + " did not answer within " + duration_text(kAnswerTimeout),
+                base::in_quotes(seen_by) + " did not answer within " + base::duration_text(kAnswerTimeout),
                 "`hearsay why` and `hearsay reach` show what is known of it");
   }
   if (heard.what == Heard::What::unable) {
@@ -116,10 +117,10 @@ Result<api::View> other_view(const Round& round) {
     member.is_self = member.name == seen_by;
     theirs.emplace(member.name, member);
   }
-  const auto members = list_view(theirs, [](const auto& one) { return one.second; });
+  const auto members = list_view(theirs, [](const auto& entry) { return entry.second; });
   const bool more = field(heard.answer, "more") == true;
   return api::View{seen_by,
-                   time_text(round.ended.wall),
+                   api::time_text(round.ended.wall),
                    summary_view(members, {}, {}),
                    list_view(members, &member_view, round.ended),
                    more,

@@ -9,7 +9,7 @@
 
 namespace hearsay::agent::overview {
 
-// This agent's answer: its members without their tags, those in trouble first, as many as fit an answer.
+// This agent's answer: its members without their tags, the unhealthy ones first, as many as fit an answer.
 boost::json::object pack_members(const std::vector<Member>& members, Now now);
 
 // For /v1/views/NAME, from a round with one member. Errors: not_found, refused, timed_out.

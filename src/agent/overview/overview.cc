@@ -6,7 +6,7 @@
 
 #include "agent/api/views.h"
 #include "agent/overview/other_view.h"
-#include "agent/text.h"
+#include "api/text.h"
 #include "hearsay/keys.h"
 #include "hearsay/state.h"
 #include "http/json.h"
@@ -42,7 +42,11 @@ auto Overview::while_alive(Function function) {
 }
 
 Overview::Overview(boost::asio::io_context& loop, Cluster& cluster, std::string name)
-    : cluster_(cluster), name_(std::move(name)), sample_timer_(loop), timeline_(wall_now()), update_timer_(loop) {}
+    : cluster_(cluster),
+      name_(std::move(name)),
+      sample_timer_(loop),
+      timeline_(api::wall_now()),
+      update_timer_(loop) {}
 
 void Overview::start(Router& router) {
   router.serve(api::kGetSummary, &Overview::summary, *this);
@@ -63,7 +67,7 @@ void Overview::on_notice(const Notice& notice) {
   }
   arrivals_.on_notice(notice);
   const auto* change = notice.as<MemberChange>();
-  const auto entry = timeline_.add(notice, change == nullptr ? std::nullopt : troubles_.apply(*change));
+  const auto entry = timeline_.add(notice, change == nullptr ? std::nullopt : incidents_.apply(*change));
   if (!entry) return;
   send_to_all(*entry);
   update_within(kLookAfterNews);
@@ -151,7 +155,7 @@ void Overview::make_summary(std::function<void(api::Summary, Now)> done) {
   cluster_.info(while_alive([this, done = std::move(done)](const NodeInfo& info, const SocketCounters&, Now) {
     cluster_.members(while_alive([this, done, info](const Cluster::Members& members, Now now) {
       const Survey* survey = survey_ && *survey_ ? &**survey_ : nullptr;
-      done(summary_view(*members, troubles_, {info, cluster_.read(ListServices{}).services, survey}), now);
+      done(summary_view(*members, incidents_, {info, cluster_.read(ListServices{}).services, survey}), now);
     }));
   }));
 }
@@ -159,7 +163,7 @@ void Overview::make_summary(std::function<void(api::Summary, Now)> done) {
 void Overview::summary(const api::SummaryQuery& request, const ReplyWith<api::Summary>& reply) {
   const auto respond = [this, reply] {
     make_summary([reply](api::Summary out, Now now) {
-      out.at = time_text(now.wall);
+      out.at = api::time_text(now.wall);
       reply.send(out);
     });
   };
@@ -207,8 +211,8 @@ void Overview::view(const api::MemberName& request, const ReplyWith<api::View>& 
 void Overview::timeline(const api::TimelineQuery& request, const ReplyWith<api::Timeline>& reply) {
   if (request.watch) return open_stream(request.last_event_id.value_or(request.after), reply);
   const Timeline::Rest rest = timeline_.after(request.after);
-  api::Timeline out{time_text(wall_now()), time_text(timeline_.started()), time_text(timeline_.complete_since()),
-                    timeline_.last_id(), gap_view(rest.gap)};
+  api::Timeline out{api::time_text(api::wall_now()), api::time_text(timeline_.started()),
+                    api::time_text(timeline_.complete_since()), timeline_.last_id(), gap_view(rest.gap)};
   for (const Timeline::Entry& entry : rest.entries) {
     if (entry.event == std::string_view("notice")) {
       out.notices.push_back(api::parse<api::TimelineNotice>(entry.json));
@@ -224,7 +228,8 @@ void Overview::open_stream(const std::string& after, const Reply& reply) {
   if (!stream) return;
   const Timeline::Rest rest = after.empty() ? Timeline::Rest{} : timeline_.after(after);
   const bool resumed = !after.empty() && rest.gap == nullptr;
-  const api::Hello hello{name_, time_text(wall_now()), time_text(timeline_.started()), resumed, gap_view(rest.gap)};
+  const api::Hello hello{name_, api::time_text(api::wall_now()), api::time_text(timeline_.started()), resumed,
+                         gap_view(rest.gap)};
   // With an id, a reader can resume even if nothing happens until it loses the stream.
   stream->send("hello", api::serialize(hello), resumed ? after : timeline_.last_id());
   if (resumed) {
@@ -262,7 +267,7 @@ void Overview::update_readers() {
   make_summary([this](api::Summary out, Now now) {
     const std::string text = api::serialize(out);
     const bool changed = std::exchange(sent_summary_, text) != text;
-    out.at = time_text(now.wall);
+    out.at = api::time_text(now.wall);
     const std::string data = api::serialize(out);
     for (Reader& reader : readers_) {
       if (!std::exchange(reader.has_summary, true) || changed) reader.stream->send("summary", data);

@@ -62,7 +62,7 @@ class Overview : public std::enable_shared_from_this<Overview> {
   std::string name_;
   boost::asio::steady_timer sample_timer_;
   Timeline timeline_;
-  Troubles troubles_;
+  Incidents incidents_;
   Arrivals arrivals_;
   SharedAnswers spreads_;
   SharedAnswers views_;

@@ -48,7 +48,7 @@ TEST(Overview, a_report_of_a_thousand_failures_fits_a_packet) {
   EXPECT_EQ(report.at("more"), true);
 }
 
-TEST(Overview, a_view_that_is_too_long_keeps_the_members_in_trouble) {
+TEST(Overview, a_view_that_is_too_long_keeps_the_unhealthy_members) {
   auto members = numbered_members(10'000, Status::alive);
   members.back().status = Status::suspect;
   const std::string packed = boost::json::serialize(pack_members(members, {}));
@@ -60,10 +60,10 @@ TEST(Overview, a_view_that_is_too_long_keeps_the_members_in_trouble) {
 TEST(Overview, a_survey_of_a_thousand_members_counts_each_line_once) {
   Round round{std::make_shared<const std::vector<Member>>(numbered_members(1000, Status::alive)), {}, {}};
   const std::vector<Member>& members = *round.members;
-  const auto add = [&](std::size_t self, std::size_t other, Link::Fault fault) {
+  const auto add = [&](std::size_t self, std::size_t other, Link::Fault error) {
     NodeInfo info;
     info.links.emplace_back().member = members[other].name;
-    info.links.back().fault = fault;
+    info.links.back().fault = error;
     round.heard[self].answer = make_report(info, {}, Coordinate{}, {});
   };
   for (const Member& member : members)

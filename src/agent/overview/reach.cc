@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "agent/api/views.h"
-#include "agent/text.h"
 #include "api/json.h"
+#include "api/text.h"
 #include "base/utf8.h"
 #include "hearsay/kv.h"
 #include "http/json.h"
@@ -34,7 +34,7 @@ json::value packed(const std::optional<Coordinate>& coordinate) {
   if (!coordinate) return nullptr;
   const auto us = [](double seconds) { return static_cast<std::int64_t>(std::llround(seconds * 1e6)); };
   json::array out{us(coordinate->height), us(coordinate->adjustment)};
-  for (const double one : coordinate->position) out.emplace_back(us(one));
+  for (const double component : coordinate->position) out.emplace_back(us(component));
   return out;
 }
 
@@ -65,45 +65,44 @@ api::Surveyed row_view(const Heard& heard) {
   return out;
 }
 
-struct Complaint {
+struct LinkReport {
   std::vector<std::string> by;
   Duration age{};
 };
-using Complaints = std::map<std::pair<std::string, std::string>, Complaint>;  // by sender and receiver
+using LinkReports = std::map<std::pair<std::string, std::string>, LinkReport>;  // by sender and receiver
 
 // Both ends may report a line. Lines to members that are down are no news.
-Complaints gather_complaints(const Round& round) {
+LinkReports gather_link_reports(const Round& round) {
   std::set<std::string> up;
   for (const Member& member : *round.members) {
     if (is_up(member)) up.insert(http::clean_text(member.name));
   }
-  Complaints all;
+  LinkReports all;
   for (const Heard& heard : round.heard) {
     const std::string self = http::clean_text(heard.member->name);
     const json::array& links = list_in(field(heard.answer, "links"));
     for (std::size_t i = 0; i < std::min(links.size(), kReportItemsMax); ++i) {
       const std::string other = text_in(item(links[i], 0));
       if (!up.contains(other)) continue;
-      Complaint& complaint = all[item(links[i], 1) == true ? std::pair(self, other) : std::pair(other, self)];
-      complaint.by.push_back(self);
-      complaint.age = std::max(complaint.age, age_in(item(links[i], 2)));
+      LinkReport& report = all[item(links[i], 1) == true ? std::pair(self, other) : std::pair(other, self)];
+      report.by.push_back(self);
+      report.age = std::max(report.age, age_in(item(links[i], 2)));
     }
   }
   return all;
 }
 
 void add_lines(const Round& round, Survey& survey, api::Reach& out) {
-  const Complaints complaints = gather_complaints(round);
-  for (const auto& [ends, complaint] : complaints) {
-    const bool one_way = !complaints.contains({ends.second, ends.first});
+  const LinkReports reports = gather_link_reports(round);
+  for (const auto& [ends, report] : reports) {
+    const bool one_way = !reports.contains({ends.second, ends.first});
     survey.lines.push_back({ends.first, ends.second, one_way});
     if (out.lines.size() == kBrokenLinesMax) continue;
-    out.lines.push_back({ends.first, ends.second, one_way, complaint.by,
-                         time_text(round.ended.wall - complaint.age),
+    out.lines.push_back({ends.first, ends.second, one_way, report.by, api::time_text(round.ended.wall - report.age),
                          ends.first + " -> " + ends.second + " loses packets" +
                              (one_way ? "; nobody says so of the way back" : ", and so does the way back")});
   }
-  out.more_lines = complaints.size() > kBrokenLinesMax;
+  out.more_lines = reports.size() > kBrokenLinesMax;
 }
 
 // An agent that starts anew is not told of members that are down.
@@ -133,7 +132,8 @@ void add_stores(const Round& round, std::optional<EqualStores>& equal, Survey& s
   } else if (!equal || equal->hash != common->first) {
     equal = EqualStores{common->first, round.ended.wall};
   }
-  out.stores = {equal.has_value(), equal ? std::optional(time_text(equal->since)) : std::nullopt, survey.differing};
+  out.stores = {equal.has_value(), equal ? std::optional(api::time_text(equal->since)) : std::nullopt,
+                survey.differing};
 }
 
 }  // namespace
@@ -183,7 +183,7 @@ Survey make_survey(const Round& round, std::optional<EqualStores>& equal) {
   }
   survey.failed_elsewhere = failed_elsewhere(round);
   survey.interval = survey_interval(survey.answered + survey.silent.size() + survey.unable.size());
-  out.at = time_text(round.ended.wall);
+  out.at = api::time_text(round.ended.wall);
   out.interval_ms = ms_of(survey.interval);
   out.answered = survey.answered;
   out.silent = survey.silent.size();

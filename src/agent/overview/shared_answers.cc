@@ -41,7 +41,7 @@ void SharedAnswers::serve(const std::string& question, Duration interval, const 
 }
 
 void SharedAnswers::forget_old() {
-  std::erase_if(answers_, [now = Clock::now()](const auto& one) { return one.second.until <= now; });
+  std::erase_if(answers_, [now = Clock::now()](const auto& entry) { return entry.second.until <= now; });
 }
 
 }  // namespace hearsay::agent::overview

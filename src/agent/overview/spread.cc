@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "agent/text.h"
 #include "api/json.h"
+#include "api/text.h"
 #include "base/hash.h"
 #include "base/utf8.h"
 #include "hearsay/events.h"
@@ -119,7 +119,7 @@ void Arrivals::add(std::uint64_t hash, Time at) {
 }
 
 std::optional<Time> Arrivals::find(std::uint64_t hash) const {
-  const auto found = std::ranges::find_if(latest_, [hash](const auto& one) { return one.first == hash; });
+  const auto found = std::ranges::find_if(latest_, [hash](const auto& entry) { return entry.first == hash; });
   return found == latest_.end() ? std::nullopt : std::optional(found->second);
 }
 
@@ -207,7 +207,7 @@ api::Spread spread_view(const Subject& subject, const Round& round, Duration int
   return {.kind = subject.kind,
           .name = name,
           .version = subject.version,
-          .at = time_text(round.ended.wall),
+          .at = api::time_text(round.ended.wall),
           .interval_ms = ms_of(interval),
           .has = has,
           .lacks = lacking.size(),

@@ -104,7 +104,7 @@ void add_own_findings(const OwnFindings& own, const std::string& self, Sentence&
 
 }  // namespace
 
-std::optional<Status> Troubles::apply(const MemberChange& change) {
+std::optional<Status> Incidents::apply(const MemberChange& change) {
   const std::string name = http::clean_text(change.member.name);
   const auto known = members_.find(name);
   std::optional<Status> before;
@@ -117,18 +117,18 @@ std::optional<Status> Troubles::apply(const MemberChange& change) {
     members_.erase(name);
     return before;
   }
-  Trouble& trouble = members_[name];
-  trouble.status = change.member.status;
-  if (trouble.status != Status::suspect) {
-    trouble.accusers.clear();
+  Incident& incident = members_[name];
+  incident.status = change.member.status;
+  if (incident.status != Status::suspect) {
+    incident.accusers.clear();
   } else if (change.what == MemberChange::What::suspected || change.what == MemberChange::What::confirmed) {
-    if (!change.evidence.accuser.empty()) trouble.accusers.insert(change.evidence.accuser);
-    trouble.accusers.insert(change.evidence.confirmers.begin(), change.evidence.confirmers.end());
+    if (!change.evidence.accuser.empty()) incident.accusers.insert(change.evidence.accuser);
+    incident.accusers.insert(change.evidence.confirmers.begin(), change.evidence.confirmers.end());
   }
   return before;
 }
 
-std::size_t Troubles::accusers_of(const Names& suspects) const {
+std::size_t Incidents::accusers_of(const Names& suspects) const {
   std::set<std::string> all;
   for (const std::string& name : suspects) {
     if (const auto found = members_.find(name); found != members_.end())
@@ -137,7 +137,7 @@ std::size_t Troubles::accusers_of(const Names& suspects) const {
   return all.size();
 }
 
-api::Summary summary_view(const std::vector<Member>& members, const Troubles& troubles, const OwnFindings& own) {
+api::Summary summary_view(const std::vector<Member>& members, const Incidents& incidents, const OwnFindings& own) {
   using Level = Sentence::Level;
   std::map<Status, Names> with;
   Names unreachable;
@@ -150,7 +150,7 @@ api::Summary summary_view(const std::vector<Member>& members, const Troubles& tr
   Names& alive = with[Status::alive];
   std::ranges::sort(alive);
   const std::size_t all = members.size() - with[Status::left].size();
-  const std::size_t accusers = troubles.accusers_of(with[Status::suspect]);
+  const std::size_t accusers = incidents.accusers_of(with[Status::suspect]);
 
   Sentence sentence;
   sentence.add("alive", alive.size() == all ? Level::good : Level::warn, alive.size(),

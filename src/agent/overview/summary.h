@@ -16,7 +16,7 @@
 namespace hearsay::agent::overview {
 
 // What notices have said about the members that are not alive.
-class Troubles {
+class Incidents {
  public:
   // Returns the member's status before the change; none: it is new.
   std::optional<Status> apply(const MemberChange& change);
@@ -24,11 +24,11 @@ class Troubles {
   std::size_t accusers_of(const std::vector<std::string>& suspects) const;
 
  private:
-  struct Trouble {
+  struct Incident {
     Status status = Status::suspect;
     std::set<std::string> accusers;
   };
-  std::map<std::string, Trouble> members_;
+  std::map<std::string, Incident> members_;
 };
 
 // What only this agent's own summary says, and not the view of another member.
@@ -38,6 +38,6 @@ struct OwnFindings {
   const Survey* survey = nullptr;  // without one, the parts about lines and stores are missing
 };
 
-api::Summary summary_view(const std::vector<Member>& members, const Troubles& troubles, const OwnFindings& own);
+api::Summary summary_view(const std::vector<Member>& members, const Incidents& incidents, const OwnFindings& own);
 
 }  // namespace hearsay::agent::overview

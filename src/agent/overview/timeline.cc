@@ -8,9 +8,10 @@
 #include <utility>
 
 #include "agent/api/views.h"
-#include "agent/text.h"
 #include "api/json.h"
+#include "api/text.h"
 #include "base/utf8.h"
+#include "base/words.h"
 #include "hearsay/catalogue.h"
 #include "hearsay/events.h"
 #include "hearsay/files.h"
@@ -81,7 +82,7 @@ void add_subject(const Notice& notice, std::optional<Status> before, api::Timeli
   } else if (const auto* zone = notice.as<ZoneChanged>()) {
     out.name = zone->zone;
     out.cut_off = zone->cut_off;
-    if (zone->members > 0) out.since = time_text(zone->since);
+    if (zone->members > 0) out.since = api::time_text(zone->since);
   }
 }
 
@@ -108,7 +109,7 @@ std::optional<Timeline::Entry> Timeline::add(const Notice& notice, std::optional
   const auto index = static_cast<std::size_t>(*group);
   ++counted_[index];
   const std::string id = id_of(++last_);
-  api::TimelineNotice out{id, time_text(notice.at.wall), std::string(kind), kGroupNames[index],
+  api::TimelineNotice out{id, api::time_text(notice.at.wall), std::string(kind), kGroupNames[index],
                           shortened(describe(notice))};
   add_subject(notice, before, out);
   Entry entry{"notice", id, api::serialize(out)};
@@ -155,7 +156,7 @@ Timeline::Entry Timeline::add_sample(const NodeInfo& info, WallTime at) {
 }
 
 Timeline::Entry Timeline::entry_of(const Sample& sample) const {
-  api::Sample out{id_of(sample.number), time_text(sample.at), sample.span_ms};
+  api::Sample out{id_of(sample.number), api::time_text(sample.at), sample.span_ms};
   std::tie(out.alive, out.suspect, out.failed, out.local_health) = std::tuple_cat(sample.levels);
   std::tie(out.bytes_in, out.bytes_out, out.packets_in, out.packets_out, out.probes_failed) =
       std::tuple_cat(sample.increases);
@@ -167,7 +168,8 @@ Timeline::Rest Timeline::after(std::string_view id) const {
   Rest rest;
   std::uint64_t seen = 0;
   if (!id.empty()) {
-    const auto number = id.starts_with(run_) ? to_number<std::uint64_t>(id.substr(run_.size())) : std::nullopt;
+    const auto number =
+        id.starts_with(run_) ? base::to_number<std::uint64_t>(id.substr(run_.size())) : std::nullopt;
     if (!number || *number > last_) {
       rest.gap = "restarted";
     } else {

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "agent/log/log.h"
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "runtime/net/interfaces.h"
 
 namespace hearsay::agent {
@@ -31,10 +31,10 @@ std::string missing_at(const std::string& key, const Address& address) {
 
 std::string awaited(const Loaded& loaded) {
   std::string all;
-  const auto add = [&](const std::string& one) { all += (all.empty() || one.empty() ? "" : "; ") + one; };
-  for (const Fault& fault : loaded.faults) {
-    if (!fault.may_pass) return {};
-    add(fault.key + ": " + fault.cause);
+  const auto add = [&](const std::string& part) { all += (all.empty() || part.empty() ? "" : "; ") + part; };
+  for (const ConfigError& error : loaded.errors) {
+    if (!error.may_pass) return {};
+    add(error.key + ": " + error.cause);
   }
   if (!all.empty()) return all;
   add(missing_at("bind", loaded.config.bind));
@@ -50,7 +50,7 @@ std::string awaited(const Loaded& loaded) {
 ReadAgain read_again(const Loaded& before, const Loaded& now) {
   const auto had_text = [&](const EmptyFile& file) {
     return std::ranges::none_of(before.empty_files,
-                                [&](const EmptyFile& one) { return one.fault.where == file.fault.where; });
+                                [&](const EmptyFile& known) { return known.error.where == file.error.where; });
   };
   const auto lost = std::ranges::find_if(now.empty_files, had_text);
   if (lost == now.empty_files.end()) return ReadAgain::counts;
@@ -78,11 +78,11 @@ Loaded wait_until_booted(Loaded loaded, const std::function<Loaded()>& load) {
     const ReadAgain what = read_again(loaded, again);
     if (what == ReadAgain::counts) loaded = std::move(again);
     // The configuration cannot be read again, so its names cannot be looked up again, either.
-    if (what == ReadAgain::is_lost && !loaded.faults.empty()) return loaded;
+    if (what == ReadAgain::is_lost && !loaded.errors.empty()) return loaded;
     missing = awaited(loaded);
   }
   const auto waited = std::chrono::duration_cast<std::chrono::seconds>(steady_clock::now() - began);
-  if (loaded.faults.empty()) log.info("it is there, after " + duration_text(waited));
+  if (loaded.errors.empty()) log.info("it is there, after " + base::duration_text(waited));
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) std::signal(signal, SIG_DFL);
   return loaded;
 }

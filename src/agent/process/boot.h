@@ -13,7 +13,7 @@
 namespace hearsay::agent {
 
 // What is missing, as a text for people, if nothing else is wrong, and it may still appear. Empty: the agent can
-// start, or has faults to report.
+// start, or has errors to report.
 std::string awaited(const Loaded& loaded);
 
 // What to do with a configuration that was read again during the wait.

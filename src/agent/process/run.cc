@@ -15,7 +15,7 @@
 #include "agent/log/syslog.h"
 #include "agent/process/signals.h"
 #include "agent/process/systemd.h"
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "runtime/net/background_task.h"
 
 namespace hearsay::agent {
@@ -169,7 +169,7 @@ class Process {
     if (!leave) {
       const auto& crash = config.node.crash;
       log_.info(std::string(name) + ": exiting without leaving; the others will see it as failed" +
-                (crash.watch ? " unless it is back within " + duration_text(crash.pause_max) : ""));
+                (crash.watch ? " unless it is back within " + base::duration_text(crash.pause_max) : ""));
       return stop(0);
     }
     ending_ = true;
@@ -180,7 +180,7 @@ class Process {
     limit_.expires_after(limit);
     limit_.async_wait([this, limit](const boost::system::error_code& cancelled) {
       if (cancelled) return;
-      log_.error("the leave did not finish within " + duration_text(limit) + ": ends without");
+      log_.error("the leave did not finish within " + base::duration_text(limit) + ": ends without");
       stop(1);
     });
     agent_->leave([this](const Result<void>& left) {
@@ -199,7 +199,7 @@ class Process {
     ending_ = stopping_ = true;
     status_ = status;
     systemd_.stop();
-    // A faulty node may no longer answer, so there is a limit.
+    // A defunct node may no longer answer, so there is a limit.
     limit_.expires_after(kStopLimit);
     limit_.async_wait([this](const boost::system::error_code& cancelled) {
       if (!cancelled) loop_.stop();

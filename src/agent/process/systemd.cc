@@ -9,7 +9,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "agent/text.h"
+#include "base/words.h"
 
 namespace hearsay::agent {
 namespace {
@@ -29,7 +29,7 @@ std::string take_variable(const char* name) {
 SystemdContact take_systemd_contact() {
   SystemdContact contact;
   contact.socket = take_variable("NOTIFY_SOCKET");
-  const auto microseconds = to_number<std::int64_t>(take_variable("WATCHDOG_USEC"));
+  const auto microseconds = base::to_number<std::int64_t>(take_variable("WATCHDOG_USEC"));
   const std::string watched = take_variable("WATCHDOG_PID");
   if (microseconds > 0 && (watched.empty() || watched == std::to_string(::getpid())))
     contact.watchdog = std::chrono::microseconds(*microseconds);

@@ -42,7 +42,8 @@ HEARSAY_STRUCT(Rollout, "The rollouts of one prefix.",
   (List<Text>, not_taking_part, "The other members that are up."),
   (List<PastRollout>, history, "The last 20 versions, the latest first."),
   (Text, cause, "Why it is blocked.", kOmitEmpty, one_of("incomplete too_large too_few_members member_silent member_stuck records")),
-  (Count, needed, "How many members must have the version for a success.", kOmitEmpty));
+  (Count, needed, "How many members must have the version for a success.", kOmitEmpty),
+  (bool, restored_in_part, "Whether it is halted because the restore of a snapshot has not ended.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutList, "The prefixes that members apply in stages.",
   (List<Rollout>, rollouts, "By prefix."));

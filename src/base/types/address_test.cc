@@ -45,8 +45,8 @@ TEST(Address, bytes_of_another_length_are_no_address) {
 }
 
 TEST(Address, a_machine_has_a_unicast_address) {
-  for (const char* one : {"10.0.0.1", "127.0.0.1", "223.255.255.255", "2001:db8::1", "fe80::1"})
-    EXPECT_TRUE(parse_address(one)->is_unicast()) << one;
+  for (const char* text : {"10.0.0.1", "127.0.0.1", "223.255.255.255", "2001:db8::1", "fe80::1"})
+    EXPECT_TRUE(parse_address(text)->is_unicast()) << text;
   for (const char* none : {"0.0.0.0", "0.1.2.3", "224.0.0.1", "255.255.255.255", "::", "ff02::1"})
     EXPECT_FALSE(parse_address(none)->is_unicast()) << none;
   EXPECT_FALSE(Address{}.is_unicast());

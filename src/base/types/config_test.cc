@@ -21,15 +21,15 @@ TEST(Config, every_profile_is_valid) {
   }
 }
 
-TEST(Config, all_faults_are_reported_at_once) {
+TEST(Config, all_errors_are_reported_at_once) {
   Config config;
   config.swim.probe_interval = Duration::zero();
   config.crypto.keys.push_back(Bytes(7));
   std::vector<std::string> keys;
-  for (const auto& fault : validate(config)) {
-    keys.push_back(fault.key);
-    EXPECT_FALSE(fault.cause.empty());
-    EXPECT_FALSE(fault.cure.empty()) << fault.key;
+  for (const auto& error : validate(config)) {
+    keys.push_back(error.key);
+    EXPECT_FALSE(error.cause.empty());
+    EXPECT_FALSE(error.cure.empty()) << error.key;
   }
   EXPECT_EQ(keys, (std::vector<std::string>{"name", "advertise", "swim.probe_interval", "swim.probe_timeout",
                                             "crypto.keys"}));

@@ -1,5 +1,6 @@
 #include "hearsay/keys.h"
 
+#include "base/hex.h"
 #include "base/listed.h"
 #include "base/sha256.h"
 
@@ -7,21 +8,13 @@ namespace hearsay {
 
 namespace {
 constexpr std::size_t kBytes = 4;  // of the hash
-constexpr std::string_view kDigits = "0123456789abcdef";
 }  // namespace
 
-bool is_key_fingerprint(std::string_view text) {
-  return text.size() == 2 * kBytes && text.find_first_not_of(kDigits) == std::string_view::npos;
-}
+bool is_key_fingerprint(std::string_view text) { return text.size() == 2 * kBytes && base::is_hex(text); }
 
 std::string key_fingerprint(ByteView key) {
   const auto hash = base::sha256(key);
-  std::string text;
-  for (std::size_t i = 0; i < kBytes; ++i) {
-    text += kDigits[hash[i] >> 4];
-    text += kDigits[hash[i] & 15];
-  }
-  return text;
+  return base::to_hex(ByteView(hash).first(kBytes));
 }
 
 void MembersLeftOut::fields(Fields& to) const {

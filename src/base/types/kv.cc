@@ -67,9 +67,9 @@ bool KvUpdates::merge(const KvUpdates& next) {
 }
 
 bool merge_parts(std::any& waiting, const std::any& next) {
-  auto* one = std::any_cast<KvUpdates>(&waiting);
+  auto* queued = std::any_cast<KvUpdates>(&waiting);
   const auto* other = std::any_cast<KvUpdates>(&next);
-  return one != nullptr && other != nullptr && one->merge(*other);
+  return queued != nullptr && other != nullptr && queued->merge(*other);
 }
 
 void KvFigures::fields(Fields& to) const {

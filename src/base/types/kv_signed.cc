@@ -30,13 +30,13 @@ std::optional<SignedValue> read_signed(std::string_view value) {
   };
   SignedValue read;
   const std::string_view time = word();
-  const auto [rest, fault] = std::from_chars(time.data(), time.data() + time.size(), read.time);
+  const auto [rest, error] = std::from_chars(time.data(), time.data() + time.size(), read.time);
   const std::string_view what = word();
   read.deleted = what == "delete";
   read.signer = word();
   read.signature = word();
   read.value = value.substr(end + 1);
-  const bool good = fault == std::errc() && rest == time.data() + time.size() && (read.deleted || what == "put") &&
+  const bool good = error == std::errc() && rest == time.data() + time.size() && (read.deleted || what == "put") &&
                     read.signer.size() == kSignerBytes && read.signature.size() == kSignatureBytes &&
                     line.empty() && (!read.deleted || read.value.empty());
   return good ? std::optional(read) : std::nullopt;

@@ -8,7 +8,7 @@ namespace hearsay {
 
 namespace {
 
-std::optional<Error> fault_of_word(std::string_view what, std::string_view word, std::size_t bytes_max,
+std::optional<Error> validate_word(std::string_view what, std::string_view word, std::size_t bytes_max,
                                    std::string_view forbidden, const std::string& cure) {
   const std::string the(what);
   if (word.empty()) return Error{Errc::invalid_argument, the + " is empty", cure};
@@ -58,7 +58,7 @@ std::string LeaderFigures::line() const {
 }
 
 std::optional<Error> fault_of_leader_name(std::string_view name) {
-  return fault_of_word("the name of what is led", name, kLeaderNameBytesMax, " /",
+  return validate_word("the name of what is led", name, kLeaderNameBytesMax, " /",
                        "use 1 to " + std::to_string(kLeaderNameBytesMax) +
                            " bytes without spaces and slashes, for example \"scheduler\"");
 }
@@ -68,7 +68,7 @@ std::optional<Error> fault_of_leader_address(std::string_view address) {
     return Error{Errc::invalid_argument,
                  "the leader's address begins with a dash: programs would take it for an option",
                  "give for example \"10.0.0.5:9000\""};
-  return fault_of_word("the leader's address", address, kLeaderAddressBytesMax, " ",
+  return validate_word("the leader's address", address, kLeaderAddressBytesMax, " ",
                        "use 1 to " + std::to_string(kLeaderAddressBytesMax) +
                            " bytes without spaces, for example \"10.0.0.5:9000\"");
 }

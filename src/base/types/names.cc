@@ -184,8 +184,8 @@ const char* name_of(OwnProbe::Answer answer) {
   return "unknown";
 }
 
-const char* name_of(Link::Fault fault) {
-  switch (fault) {
+const char* name_of(Link::Fault error) {
+  switch (error) {
     case Link::Fault::outgoing:
       return "outgoing";
     case Link::Fault::unheard:

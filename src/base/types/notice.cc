@@ -1,18 +1,12 @@
 // Describes a notice in one line of text, for logs, scenarios and `hearsay monitor`.
 #include "hearsay/notice.h"
 
+#include "base/duration_text.h"
 #include "base/listed.h"
 
 namespace hearsay {
 
 namespace {
-
-std::string seconds_text(Duration duration) {
-  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
-  std::string fraction = std::to_string(ms % 1000);
-  fraction.insert(0, 3 - fraction.size(), '0');
-  return std::to_string(ms / 1000) + "." + fraction + "s";
-}
 
 std::string listed(const std::vector<std::string>& names) {
   std::string line;
@@ -39,7 +33,8 @@ void describe_evidence(const Evidence& evidence, std::string& line) {
     if (evidence.stream_probe_failed) line += " stream=failed";
     line += " health=" + std::to_string(evidence.local_health);
   }
-  if (evidence.silent_for > Duration::zero()) line += " silent=" + seconds_text(evidence.silent_for);
+  if (evidence.silent_for > Duration::zero())
+    line += " silent=" + base::decimal_seconds(evidence.silent_for, 3) + "s";
   if (evidence.heard_from.valid()) line += " from=" + to_string(evidence.heard_from);
 }
 
@@ -69,7 +64,8 @@ struct Describer {
     const Testimony& said = *explanation.testimony;
     if (!said.missing.empty()) return head + "evidence of " + said.witness + " not available: " + said.missing;
     std::string line = head + said.witness + " says " + name_of(said.what) +
-                       " inc=" + std::to_string(said.incarnation.value) + " age=" + seconds_text(said.age) + " ";
+                       " inc=" + std::to_string(said.incarnation.value) +
+                       " age=" + base::decimal_seconds(said.age, 3) + "s ";
     describe_evidence(said.evidence, line);
     return line;
   }
@@ -163,7 +159,8 @@ std::string describe(const CatchUp& catch_up) {
           name_of(catch_up.what);
   if (catch_up.bytes_total > 0)
     line += ", " + megabytes(catch_up.bytes) + " of " + megabytes(catch_up.bytes_total) + " MB";
-  if (catch_up.stage != CatchUp::Stage::running) return line + ", in " + seconds_text(catch_up.took);
+  if (catch_up.stage != CatchUp::Stage::running)
+    return line + ", in " + base::decimal_seconds(catch_up.took, 3) + "s";
   return line + ", from " + to_string(catch_up.peer);
 }
 

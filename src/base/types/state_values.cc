@@ -17,7 +17,7 @@ bool read_digits(std::string_view digits, std::uint64_t& value) {
   return error == std::errc() && end == digits.data() + digits.size();
 }
 
-std::optional<Error> fault_of_tokens(std::vector<std::uint64_t> tokens) {
+std::optional<Error> validate_tokens(std::vector<std::uint64_t> tokens) {
   if (tokens.empty()) return Error{Errc::invalid_argument, "there is no token", "name at least one, as 1,42,7000"};
   if (tokens.size() > kTokensMax) {
     return Error{Errc::too_large, std::to_string(tokens.size()) + " tokens are too many",
@@ -56,7 +56,7 @@ Result<double> read_number(std::string_view text) {
 }
 
 Result<std::string> write_tokens(std::span<const std::uint64_t> tokens) {
-  if (auto fault = fault_of_tokens({tokens.begin(), tokens.end()})) return Failure(*std::move(fault));
+  if (auto error = validate_tokens({tokens.begin(), tokens.end()})) return Failure(*std::move(error));
   std::string text;
   for (const std::uint64_t token : tokens) text += (text.empty() ? "" : ",") + std::to_string(token);
   return text;
@@ -74,7 +74,7 @@ Result<std::vector<std::uint64_t>> read_tokens(std::string_view text) {
     tokens.push_back(token);
     begin = end + 1;
   }
-  if (auto fault = fault_of_tokens(tokens)) return Failure(*std::move(fault));
+  if (auto error = validate_tokens(tokens)) return Failure(*std::move(error));
   return tokens;
 }
 
@@ -99,15 +99,15 @@ Result<Health> read_health(std::string_view text) {
 }
 
 std::optional<Error> fault_of_value(std::string_view key, std::string_view value) {
-  const auto fault_in = [&](const auto& read) -> std::optional<Error> {
+  const auto error_in = [&](const auto& read) -> std::optional<Error> {
     if (read) return std::nullopt;
     Error error = read.error();
     error.cause.insert(0, std::string(key) + ": ");
     return error;
   };
-  if (key == state_keys::kLoad || key == state_keys::kSeverity) return fault_in(read_number(value));
-  if (key == state_keys::kTokens) return fault_in(read_tokens(value));
-  if (key == state_keys::kHealth) return fault_in(read_health(value));
+  if (key == state_keys::kLoad || key == state_keys::kSeverity) return error_in(read_number(value));
+  if (key == state_keys::kTokens) return error_in(read_tokens(value));
+  if (key == state_keys::kHealth) return error_in(read_health(value));
   return std::nullopt;
 }
 

@@ -39,7 +39,7 @@ TEST(StateValues, tokens_read_back_and_others_are_refused) {
   EXPECT_EQ(read_tokens(text).error().code, Errc::too_large);
 }
 
-TEST(StateValues, faults_name_the_key_and_untyped_keys_take_anything) {
+TEST(StateValues, errors_name_the_key_and_untyped_keys_take_anything) {
   EXPECT_EQ(read_health("warning").value(), Health::warning);
   EXPECT_FALSE(fault_of_value("health", "passing"));
   EXPECT_EQ(fault_of_value("health", "fine")->cause, "health: \"fine\" is not a health status");

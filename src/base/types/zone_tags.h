@@ -16,6 +16,8 @@ namespace hearsay {
 inline constexpr const char* kZoneTag = "zone";
 inline constexpr const char* kGatewayTag = "_gateway";
 inline constexpr const char* kRunTag = "_run";
+// Its first character. Far members are not probed, so nothing else shows that they are later than release 0.4.
+inline constexpr char kRunMark = '.';
 inline constexpr std::size_t kRunBytes = 8;
 
 struct ZoneTags {

@@ -25,9 +25,9 @@ const char* name_of(ZoneInfo::State state) {
   return kNames[static_cast<std::size_t>(state)];
 }
 
-const char* name_of(ZoneInfo::Fault fault) {
+const char* name_of(ZoneInfo::Fault error) {
   constexpr const char* kNames[] = {"none", "no_udp", "no_tcp", "one_way"};
-  return kNames[static_cast<std::size_t>(fault)];
+  return kNames[static_cast<std::size_t>(error)];
 }
 
 std::string explain_fault(const ZoneInfo& zone) {

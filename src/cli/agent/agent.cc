@@ -92,72 +92,90 @@ void declare_agent(CLI::App& app, AgentOptions& options) {
                "print the effective configuration and exit; with --serf-config, also its keys");
 }
 
+void print_config_warnings(const agent::Loaded& loaded, Terminal& terminal) {
+  for (const auto& warning : loaded.warnings) terminal.err("warning: " + printable(warning) + "\n");
+}
+
+int print_effective(const agent::Loaded& loaded, Terminal& terminal) {
+  terminal.out(agent::print_config(loaded.config));
+  print_config_warnings(loaded, terminal);
+  return kDone;
+}
+
 // This file is to replace Serf's, so it needs their secrets.
-void print_converted(const agent::Loaded& loaded, Terminal& terminal) {
+int print_converted(const agent::Loaded& loaded, Terminal& terminal) {
   std::string head;
   for (const auto& line : loaded.not_taken_over) head += "# " + printable(line) + "\n";
   const std::string text = agent::print_config(loaded.config, agent::ShowSecrets::yes);
   terminal.out(head + (head.empty() ? "" : "\n") + text);
-  for (const auto& warning : loaded.warnings) terminal.err("warning: " + printable(warning) + "\n");
+  print_config_warnings(loaded, terminal);
   if (text != agent::print_config(loaded.config))
     terminal.err("warning: this configuration holds secret keys: let only the agent's user read its file\n");
+  return kDone;
+}
+
+// Lists all errors at once. They count as wrong usage only if all are in flags: otherwise the fix is in a file or
+// in the environment.
+int report_config_errors(const agent::Loaded& loaded, const agent::FromEnvironment& environment,
+                         Terminal& terminal) {
+  const std::size_t count = loaded.errors.size();
+  std::string text = "hearsay agent: the configuration has " +
+                     (count == 1 ? std::string("an error") : std::to_string(count) + " errors") + "\n";
+  bool usage = true;
+  for (const auto& error : loaded.errors) {
+    text += "  " + printable(describe(error)) + "\n";
+    usage = usage && agent::origin_of(error.where) == agent::Origin::flag && error.where != "--config";
+  }
+  // A misspelt variable may be the reason for a missing setting.
+  for (const auto& warning : environment.warnings) text += "  " + printable(warning) + "\n";
+  terminal.err(text);
+  return usage ? kUsage : kFailed;
+}
+
+// For --check: tries the files that a start would need, without starting.
+int check_agent_files(const AgentOptions& options, agent::Loaded& loaded, Terminal& terminal) {
+  if (const auto access = agent::Access::open(loaded.config); !access)
+    return report(terminal, "agent", access.error());
+  if (const auto snapshot = agent::check_serf_snapshot(loaded.config); !snapshot)
+    return report(terminal, "agent", snapshot.error());
+  for (const auto& [path, key] :
+       {std::pair(loaded.config.data_dir, "data_dir"), {loaded.config.tags_file, "tags_file"}}) {
+    const auto writable = path.empty() ? Result<void>() : disk::check_writable(path, key);
+    if (writable) continue;
+    // Otherwise only a warning, because another user may check the agent's configuration.
+    if (!options.serf_config.empty() && path == loaded.config.data_dir)
+      return report(terminal, "agent", writable.error());
+    loaded.warnings.push_back(describe(writable.error()));
+  }
+  print_config_warnings(loaded, terminal);
+  for (const auto& note : loaded.notes) terminal.err("note: " + printable(note) + "\n");
+  terminal.out("the configuration is valid\n");
+  return kDone;
+}
+
+// Flags and the environment cannot change while the agent runs, so only a file gives a reload something to do.
+bool names_reloadable_file(const agent::Loaded& loaded) {
+  const auto& config = loaded.config;
+  return !config.tags_file.empty() || config.certificate || !config.http_read_token_file.empty() ||
+         !config.http_write_token_file.empty() || !config.keyring_file.empty() || !config.service_files.empty();
 }
 
 int run_agent(const AgentOptions& options, Terminal& terminal) {
   agent::FromEnvironment environment = agent::read_environment(environ);
   const std::optional<std::string> file = options.config_file ? options.config_file : environment.config_file;
   std::vector<agent::Given> given = std::move(environment.given);
+  // Flags come last, so that they override the environment.
   given.insert(given.end(), options.settings.begin(), options.settings.end());
   const auto load_all = [file, given, serf = options.serf_config] { return agent::load_config(file, given, serf); };
   agent::Loaded loaded = load_all();
+  // A machine that boots may not have its address yet. Only a real start waits for that.
   if (!options.check && !options.print_config) loaded = agent::wait_until_booted(std::move(loaded), load_all);
   loaded.warnings.insert(loaded.warnings.end(), environment.warnings.begin(), environment.warnings.end());
-  if (!loaded.faults.empty()) {
-    const std::size_t count = loaded.faults.size();
-    std::string text = "hearsay agent: the configuration has " +
-                       (count == 1 ? std::string("an error") : std::to_string(count) + " errors") + "\n";
-    bool usage = true;
-    for (const auto& fault : loaded.faults) {
-      text += "  " + printable(describe(fault)) + "\n";
-      usage = usage && agent::origin_of(fault.where) == agent::Origin::flag && fault.where != "--config";
-    }
-    // A misspelt variable may be the reason for a missing setting.
-    for (const auto& warning : environment.warnings) text += "  " + printable(warning) + "\n";
-    terminal.err(text);
-    return usage ? kUsage : kFailed;
-  }
-  if (options.print_config && !options.serf_config.empty()) {
-    print_converted(loaded, terminal);
-    return kDone;
-  }
-  if (options.print_config) {
-    terminal.out(agent::print_config(loaded.config));
-    for (const auto& warning : loaded.warnings) terminal.err("warning: " + printable(warning) + "\n");
-    return kDone;
-  }
-  if (options.check) {
-    if (const auto access = agent::Access::open(loaded.config); !access)
-      return report(terminal, "agent", access.error());
-    if (const auto snapshot = agent::check_serf_snapshot(loaded.config); !snapshot)
-      return report(terminal, "agent", snapshot.error());
-    for (const auto& [path, key] :
-         {std::pair(loaded.config.data_dir, "data_dir"), {loaded.config.tags_file, "tags_file"}}) {
-      const auto writable = path.empty() ? Result<void>() : disk::check_writable(path, key);
-      if (writable) continue;
-      // Otherwise only a warning, because another user may check the agent's configuration.
-      if (!options.serf_config.empty() && path == loaded.config.data_dir)
-        return report(terminal, "agent", writable.error());
-      loaded.warnings.push_back(describe(writable.error()));
-    }
-    for (const auto& warning : loaded.warnings) terminal.err("warning: " + printable(warning) + "\n");
-    for (const auto& note : loaded.notes) terminal.err("note: " + printable(note) + "\n");
-    terminal.out("the configuration is valid\n");
-    return kDone;
-  }
-  // Without a file, a reload would change nothing.
-  const bool reads_files = file || !options.serf_config.empty() || !loaded.config.tags_file.empty() ||
-                           loaded.config.certificate || !loaded.config.http_read_token_file.empty() ||
-                           !loaded.config.http_write_token_file.empty() || !loaded.config.keyring_file.empty();
+  if (!loaded.errors.empty()) return report_config_errors(loaded, environment, terminal);
+  if (options.print_config)
+    return options.serf_config.empty() ? print_effective(loaded, terminal) : print_converted(loaded, terminal);
+  if (options.check) return check_agent_files(options, loaded, terminal);
+  const bool reads_files = file || !options.serf_config.empty() || names_reloadable_file(loaded);
   return agent::run_agent(std::move(loaded.config), loaded.warnings,
                           reads_files ? std::function<agent::Loaded()>(load_all) : nullptr);
 }

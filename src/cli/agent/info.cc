@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "agent/config/settings.h"
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "cli/client/api_client.h"
 #include "cli/command.h"
 #include "cli/options.h"
@@ -30,7 +30,7 @@ void declare_info(CLI::App& app, InfoOptions& options) {
 }
 
 std::string yes_no(bool value) { return value ? "yes" : "no"; }
-std::string ms_text(std::int64_t ms) { return agent::duration_text(std::chrono::milliseconds(ms)); }
+std::string ms_text(std::int64_t ms) { return base::duration_text(std::chrono::milliseconds(ms)); }
 
 const char* help_of_counter(std::string_view name) {
   for (std::size_t i = 0; i < kCounts; ++i) {
@@ -62,8 +62,8 @@ int show_settings(const ApiClient& client, const InfoOptions& options, Terminal&
   if (known != nullptr && !options.json) explain(*known, terminal);
   auto answer = client.call(api::kListSettings);
   if (!answer) return report(terminal, "info", answer.error());
-  std::erase_if(answer.answer.settings, [&](const api::Setting& one) {
-    return !options.key.empty() && one.key != options.key && !one.key.starts_with(options.key + ".");
+  std::erase_if(answer.answer.settings, [&](const api::Setting& setting) {
+    return !options.key.empty() && setting.key != options.key && !setting.key.starts_with(options.key + ".");
   });
   if (options.json) return print_json(terminal, api::to_json<api::SettingList>(*answer));
   if (answer->settings.empty()) {
@@ -90,12 +90,12 @@ void show_refused(const api::Info& info, Terminal& terminal) {
   const auto& refused = info.refused;
   if (refused.empty()) return;
   Table table({});
-  for (const auto& one : refused) {
-    table.add({{"  " + printable(one.name), Style::warn},
-               {printable(one.addr)},
-               {age_text(one.last_age_ms) + " ago"},
-               {std::to_string(one.count) + "x"},
-               {printable(one.reason)}});
+  for (const auto& refusal : refused) {
+    table.add({{"  " + printable(refusal.name), Style::warn},
+               {printable(refusal.addr)},
+               {age_text(refusal.last_age_ms) + " ago"},
+               {std::to_string(refusal.count) + "x"},
+               {printable(refusal.reason)}});
   }
   print_group(terminal, "not admitted lately", table);
 }
@@ -111,15 +111,15 @@ std::string phi_text(double phi) {
 void show_watched(const std::vector<api::Heartbeat>& watched, Terminal& terminal) {
   if (watched.empty()) return;
   Table table({"  member", "phi", "last heard", "mean", "deviation", "suspect at", "failed at"});
-  for (const auto& one : watched) {
-    const bool learned = one.mean_ms > 0;
-    table.add({{"  " + printable(one.member)},
-               {phi_text(one.phi)},
-               {ms_text(one.silent_for_ms) + " ago"},
-               {learned ? ms_text(one.mean_ms) : "-"},
-               {learned ? ms_text(one.deviation_ms) : "-"},
-               {ms_text(one.suspect_at_ms)},
-               {ms_text(one.failed_at_ms)}});
+  for (const auto& watch : watched) {
+    const bool learned = watch.mean_ms > 0;
+    table.add({{"  " + printable(watch.member)},
+               {phi_text(watch.phi)},
+               {ms_text(watch.silent_for_ms) + " ago"},
+               {learned ? ms_text(watch.mean_ms) : "-"},
+               {learned ? ms_text(watch.deviation_ms) : "-"},
+               {ms_text(watch.suspect_at_ms)},
+               {ms_text(watch.failed_at_ms)}});
   }
   print_group(terminal, "members closest to a suspicion", table);
 }
@@ -173,7 +173,7 @@ void show_state(const api::Info& info, Terminal& terminal) {
   if (const auto& beat = node.heartbeat; beat) {
     state.add({{"  heartbeat"}, {std::to_string(beat->heartbeat)}});
     state.add(
-        {{"  news is at most"}, {agent::duration_text(std::chrono::milliseconds(beat->age_of_news_ms)) + " old"}});
+        {{"  news is at most"}, {base::duration_text(std::chrono::milliseconds(beat->age_of_news_ms)) + " old"}});
     state.add(
         {{"  highest phi"}, {phi_text(beat->highest_phi) + " of " + or_dash(printable(beat->highest_phi_member))}});
   }
@@ -212,8 +212,8 @@ void show_state(const api::Info& info, Terminal& terminal) {
   print_group(terminal, "state", state);
 }
 
-// Links, names and members in trouble.
-void show_trouble(const api::NodeFigures& node, Terminal& terminal) {
+// Warnings about links, names and members.
+void show_warnings(const api::NodeFigures& node, Terminal& terminal) {
   const auto warn_of = [&](std::string_view title, const auto& entries, const auto& text_of) {
     if (entries.empty()) return;
     Table table({});
@@ -221,7 +221,7 @@ void show_trouble(const api::NodeFigures& node, Terminal& terminal) {
     print_group(terminal, title, table);
   };
   warn_of("far behind", node.catch_ups, [](const auto& catch_up) { return printable(catch_up.line); });
-  warn_of("links in trouble", node.links,
+  warn_of("links with problems", node.links,
           [](const auto& link) { return printable(link.line) + " since " + printable(link.since.value_or("")); });
   warn_of("name conflicts", node.conflicts, [](const auto& conflict) {
     return printable(conflict.member) + ": known at " + printable(conflict.claims.known) + ", claimed by " +
@@ -260,7 +260,7 @@ int run_info(const ApiClient& client, const InfoOptions& options, Terminal& term
   show_state(*answer, terminal);
   if (options.all && node.heartbeat) show_watched(node.heartbeat->watched, terminal);
   show_refused(*answer, terminal);
-  show_trouble(node, terminal);
+  show_warnings(node, terminal);
   show_counters(*answer, options.all, terminal);
   return kDone;
 }

@@ -27,6 +27,18 @@ Result<std::string> read_token_file(const std::string& path) {
   return text->substr(0, text->find_first_of("\r\n"));
 }
 
+// Agents answer 404 both for a missing key or member and for a path that they do not know. A method that no route
+// takes tells the two apart: every release answers it with 405 if it knows the path.
+bool lacks_route(http::Client client, const http::Call& call) {
+  http::Call probe;
+  probe.method = "OPTIONS";
+  probe.target = call.target.substr(0, call.target.find('?'));
+  probe.timeout = std::min(probe.timeout, call.timeout);
+  if (probe.target.ends_with('/')) return false;  // an empty name matches no route in any version
+  const auto response = client.call(probe);
+  return response && response->status == 404;
+}
+
 }  // namespace
 
 Result<ApiClient> ApiClient::create(const ClientOptions& options) {
@@ -62,7 +74,7 @@ Result<http::Response> ApiClient::fetch(http::Call call, Duration timeout) const
     return response;
   }
   Error error = http::error_of(*response);
-  if (error.cause.starts_with("there is nothing at ") && !error.cause.ends_with("/\""))
+  if (error.code == Errc::not_found && lacks_route(client(), call))
     error.cure = "the agent is older than this command: `hearsay info` shows its version";
   if (!response->body.starts_with('{'))
     error.cure = "is this the port of `http` or `https`? Consul's API does not take commands";
@@ -104,7 +116,7 @@ void print_notes(Terminal& terminal, const std::vector<std::string>& notes) {
 }
 
 int report(Terminal& terminal, std::string_view command, const Error& error) {
-  // A cause may have several lines, for example all faults of a configuration.
+  // A cause may have several lines, for example all errors of a configuration.
   std::string text = "hearsay " + std::string(command) + ": ";
   for (std::size_t begin = 0; begin <= error.cause.size();) {
     const std::size_t end = std::min(error.cause.find('\n', begin), error.cause.size());

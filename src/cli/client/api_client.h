@@ -110,8 +110,8 @@ std::string age_text(std::optional<std::int64_t> ms);
 std::string tags_text(const Tags& tags);
 std::string or_dash(std::string text);
 // "1 member", "2 members".
-std::string counted(std::integral auto count, const char* one, const char* many) {
-  return std::to_string(count) + " " + (count == 1 ? one : many);
+std::string counted(std::integral auto count, const char* singular, const char* many) {
+  return std::to_string(count) + " " + (count == 1 ? singular : many);
 }
 // "a, b".
 std::string listed(const std::vector<std::string>& items);

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "cli/command.h"
-#include "console/interrupts.h"
 #include "cli/options.h"
+#include "console/interrupts.h"
 #include "http/client.h"
 
 namespace hearsay::cli {

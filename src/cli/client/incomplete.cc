@@ -3,6 +3,7 @@
 #include <atomic>
 #include <iostream>
 
+#include "agent/api/alone.h"
 #include "base/ascii.h"
 #include "cli/client/api_client.h"
 
@@ -33,6 +34,18 @@ void warn_if_incomplete(const http::Response& response) {
 }
 
 bool was_incomplete() { return has_warned_of_incomplete; }
+
+void warn_if_alone(const ApiClient& client, Terminal& terminal) {
+  const auto response = client.client().call(api::call_of(api::kGetReadiness, {}));
+  if (!response) return;
+  for (const auto& [name, why] : response->fields) {
+    if (base::lower_case(name) == base::lower_case(agent::kAloneField))
+      terminal.err("warning: this covers only this agent, because " + printable(why) + "\n");
+    if (base::lower_case(name) == base::lower_case(agent::kMissedField))
+      terminal.err("warning: this covers only a part of the cluster, because the agent has not heard " +
+                   printable(why) + " of its peers since its restart\n");
+  }
+}
 
 int fail_if_incomplete(Terminal& terminal, std::string_view command, int status) {
   if (status != kDone || !was_incomplete()) return status;

@@ -14,6 +14,9 @@ Result<void> check_agent_complete(const ApiClient& client);
 void warn_if_incomplete(const http::Response& response);
 // Whether there was such a warning.
 bool was_incomplete();
+// For a result that reads as if it were about the whole cluster. Warns if the agent belongs to a cluster that it
+// has not met since it started.
+void warn_if_alone(const ApiClient& client, Terminal& terminal);
 // For a command that is about all keys with a prefix. Returns `status`, unless it may have missed some.
 int fail_if_incomplete(Terminal& terminal, std::string_view command, int status);
 

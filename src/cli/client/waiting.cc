@@ -3,7 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "base/listed.h"
 #include "cli/client/api_client.h"
 #include "cli/client/incomplete.h"
@@ -36,7 +36,7 @@ void add_waiting_options(CLI::App& app, WaitingOptions& options, const std::stri
 Result<std::chrono::milliseconds> put_waiting(api::WaitFor& body, const WaitingOptions& options) {
   if (!options.wait) return kPatience;
   if (const auto wanted = parse_holders(*options.wait); !wanted) return Failure(wanted.error());
-  const auto timeout = agent::parse_duration(options.timeout.value_or("10s"));
+  const auto timeout = base::parse_duration(options.timeout.value_or("10s"));
   if (!timeout || *timeout < std::chrono::milliseconds(1) || *timeout > kQueryTimeoutMax) {
     return fail(Errc::invalid_argument, "\"" + *options.timeout + "\" is not a valid timeout",
                 "write for example --timeout 30s, at most 10m");
@@ -52,7 +52,7 @@ void print_waiting(Terminal& terminal, const std::optional<api::WaitResult>& res
   using std::to_string;
   const api::WaitCounts& wait = *result->counts;
   std::string text = options.done + to_string(wait.held) + " of " + to_string(wait.members) + " members after " +
-                     agent::duration_text(std::chrono::milliseconds(wait.took_ms));
+                     base::duration_text(std::chrono::milliseconds(wait.took_ms));
   text += (wait.others > 0 ? "; " + to_string(wait.others) + options.others : "") + "\n";
   if (const auto& cost = result->cost) {
     text += "cost: " + to_string(cost->answer_bytes) + " bytes in " + to_string(cost->answers) +
@@ -66,14 +66,17 @@ void print_waiting(Terminal& terminal, const std::optional<api::WaitResult>& res
   terminal.out(text);
 }
 
-int report_waiting(Terminal& terminal, std::string_view command, const std::optional<api::WaitResult>& result) {
-  if (!result || !result->error) return kDone;
-  return report(terminal, command, {Errc::timed_out, result->error->cause, result->error->cure});
+int report_failed_wait(Terminal& terminal, std::string_view command, const api::WaitResult& result,
+                       const ClientOptions& agent) {
+  if (!result.error) return kDone;
+  if (const auto client = ApiClient::create(agent)) warn_if_alone(*client, terminal);
+  return report(terminal, command, {Errc::timed_out, result.error->cause, result.error->cure});
 }
 
 int report_waiting(Terminal& terminal, std::string_view command, const std::optional<api::WaitResult>& result,
                    const WaitingOptions& options, const ClientOptions& agent) {
-  if (!result || result->error) return report_waiting(terminal, command, result);
+  if (!result) return kDone;
+  if (result->error) return report_failed_wait(terminal, command, *result, agent);
   const bool is_alone = result->counts && result->counts->members == 1;
   if (!is_alone || !was_incomplete() || !is_share(options.wait)) {
     warn_of_uncounted(terminal, options.wait, agent);
@@ -85,9 +88,11 @@ int report_waiting(Terminal& terminal, std::string_view command, const std::opti
 }
 
 void warn_of_uncounted(Terminal& terminal, const std::optional<std::string>& wait, const ClientOptions& agent) {
-  if (!is_share(wait)) return;
+  if (!wait) return;
   const auto client = ApiClient::create(agent);
-  if (!client || !may_read_members(*client)) return;
+  if (!client) return;
+  warn_if_alone(*client, terminal);
+  if (!is_share(wait) || !may_read_members(*client)) return;
   const auto failed = client->call(api::kListMembers, api::MemberFilter{{"failed"}});
   if (!failed || failed->members.empty()) return;
   std::vector<std::string> names;

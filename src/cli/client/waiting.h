@@ -28,12 +28,15 @@ struct WaitingText {
 };
 void print_waiting(Terminal& terminal, const std::optional<api::WaitResult>& result, const WaitingText& options);
 // Returns the exit status. If the wait failed, prints the reason.
-int report_waiting(Terminal& terminal, std::string_view command, const std::optional<api::WaitResult>& result);
+// A failure comes with a warning if the agent is without its cluster.
+int report_failed_wait(Terminal& terminal, std::string_view command, const api::WaitResult& result,
+                       const ClientOptions& agent);
 // The same, but a share of the members is not reached if the agent has only itself, and says that it may lack
 // others.
 int report_waiting(Terminal& terminal, std::string_view command, const std::optional<api::WaitResult>& result,
                    const WaitingOptions& options, const ClientOptions& agent);
-// A share such as "all" counts only the members that are up. Call this when it is reached, to name the others.
+// A share such as "all" counts only the members that are up. Call this when it is reached, to name the others,
+// or to say that the agent is without its cluster.
 void warn_of_uncounted(Terminal& terminal, const std::optional<std::string>& wait, const ClientOptions& agent);
 
 }  // namespace hearsay::cli

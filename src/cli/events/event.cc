@@ -4,6 +4,7 @@
 #include "cli/client/api_client.h"
 #include "cli/client/waiting.h"
 #include "cli/command.h"
+#include "cli/help/suggestions.h"
 #include "cli/options.h"
 
 namespace hearsay::cli {
@@ -31,6 +32,11 @@ int run_event(const ApiClient& client, const EventOptions& options, Terminal& te
   if (!patience) return wrong_usage(terminal, "event", patience.error());
   const auto answer = client.call(api::kSendEvent, body, *patience);
   if (!answer) return report(terminal, "event", answer.error());
+  // Any name is valid, so this cannot be refused. But whoever meant a subcommand must learn what has happened.
+  if (looks_like_subcommand(options.name)) {
+    terminal.err("note: sent an event named \"" + options.name +
+                 "\"; `hearsay event` has no subcommands. `hearsay timeline` lists recent events.\n");
+  }
   if (options.json) {
     print_json(terminal, answer->json);
   } else {

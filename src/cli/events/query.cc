@@ -1,12 +1,13 @@
 // `hearsay query`: asks members, and prints each answer when it comes.
 #include <CLI/CLI.hpp>
 
+#include "base/duration_text.h"
 #include "cli/client/api_client.h"
 #include "cli/client/incomplete.h"
 #include "cli/client/trace.h"
 #include "cli/command.h"
-#include "console/interrupts.h"
 #include "cli/options.h"
+#include "console/interrupts.h"
 #include "hearsay/queries.h"
 
 namespace hearsay::cli {
@@ -25,7 +26,7 @@ void declare_query(CLI::App& app, QueryOptions& options) {
   add_client_options(app, options);
   app.add_option("NAME", options.name, "the query's name: \"load\"")->required()->type_name("");
   app.add_option("PAYLOAD", options.payload, "an optional payload; - reads it from standard input")->type_name("");
-  repeatable(app.add_option("--node", options.nodes, "only this member; repeatable"), "NAME");
+  repeatable(app.add_option("--member,--node", options.nodes, "only this member; repeatable"), "NAME");
   repeatable(app.add_option(
                  "--tag", options.tags,
                  "only members whose tag has a match of this anywhere; role=^web$ for the whole value; repeatable"),
@@ -62,7 +63,7 @@ int run_query(const ApiClient& client, const QueryOptions& options, Terminal& te
   body.stream = !options.json;
   auto patience = std::chrono::duration_cast<std::chrono::milliseconds>(kQueryTimeoutMax);
   if (options.timeout) {
-    const auto timeout = agent::parse_duration(*options.timeout);
+    const auto timeout = base::parse_duration(*options.timeout);
     if (!timeout || *timeout < std::chrono::milliseconds(1) || *timeout > kQueryTimeoutMax) {
       return wrong_usage(terminal, "query",
                          {Errc::invalid_argument, "\"" + *options.timeout + "\" is not a valid timeout",

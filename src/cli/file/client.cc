@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "base/size_text.h"
 #include "hearsay/holders.h"
 #include "runtime/net/signature.h"
@@ -15,13 +15,13 @@
 namespace hearsay::cli {
 namespace {
 
-constexpr std::chrono::seconds kTroubleMax{15};
+constexpr std::chrono::seconds kNoProgressMax{15};
 constexpr int kStatusPauseMs = 100;
 
 }  // namespace
 
 Result<std::optional<Duration>> file_timeout(const std::optional<std::string>& word) {
-  const auto timeout = word ? agent::parse_duration(*word) : std::nullopt;
+  const auto timeout = word ? base::parse_duration(*word) : std::nullopt;
   if (word && !timeout)
     return fail(Errc::invalid_argument, "\"" + *word + "\" is not a valid timeout",
                 "write for example --timeout 5m");
@@ -40,11 +40,11 @@ Error as_deleted(Error error, const std::string& name) {
                                        : std::move(error);
 }
 
-bool TransferPatience::is_over(std::uint64_t amount, bool troubled) {
+bool TransferPatience::is_over(std::uint64_t amount, bool is_stuck) {
   if (timeout_) return waited() >= *timeout_;
   const auto now = std::chrono::steady_clock::now();
-  if (std::exchange(amount_, amount) != amount || !troubled) hopeful_at_ = now;
-  return now - hopeful_at_ >= kTroubleMax;
+  if (std::exchange(amount_, amount) != amount || !is_stuck) hopeful_at_ = now;
+  return now - hopeful_at_ >= kNoProgressMax;
 }
 
 Result<Awaited> wait_for_members(const ApiClient& client, const std::string& name, const std::string& wanted,
@@ -68,19 +68,20 @@ Result<Awaited> wait_for_members(const ApiClient& client, const std::string& nam
       return end(Error{Errc::outdated, "another version was put on " + file.origin + " meanwhile", goes_on});
     const auto held = status->held;
     const auto members = static_cast<std::uint32_t>(status->members);
-    const auto fault = transfer::fault_of_wait(*holders, members);
-    if (fault && (members == 0 || !timeout) && status->lacking.empty()) return end(fault);
-    if (!fault && held >= needed(*holders, members)) return end(std::nullopt);
+    const auto error = transfer::why_wait_continues(
+        *holders, held, members,
+        {Errc::timed_out, "it has not reached " + std::to_string(needed(*holders, members)) + " members", goes_on});
+    // Only a timeout says that it should wait for further members.
+    const bool is_hopeless =
+        transfer::validate_wait(*holders, members) && (members == 0 || !timeout) && status->lacking.empty();
+    if (!error || is_hopeless) return end(error);
     std::uint64_t amount = 100 * held;
-    bool troubled = true;
-    for (const auto& one : status->lacking) {
-      amount += one.percent;
-      troubled &= !one.trouble.empty();
+    bool is_stuck = true;
+    for (const auto& lacking : status->lacking) {
+      amount += lacking.percent;
+      is_stuck &= !lacking.trouble.empty();
     }
-    if (patience.is_over(amount, troubled))
-      return end(fault.value_or(
-          Error{Errc::timed_out, "it has not reached " + std::to_string(needed(*holders, members)) + " members",
-                goes_on}));
+    if (patience.is_over(amount, is_stuck)) return end(error);
     if (interrupts.wait(kStatusPauseMs)) return end(interrupted(goes_on));
     progress.show_line(printable(status->line));
   }
@@ -88,12 +89,12 @@ Result<Awaited> wait_for_members(const ApiClient& client, const std::string& nam
 
 std::string lacking_table(const api::FileStatus& status, const Terminal& terminal) {
   if (status.lacking.empty()) return "";
-  Table table({"Lacking", "Has", "Trouble"});
-  for (const auto& one : status.lacking) {
-    const std::string& trouble = one.trouble;
-    table.add({{printable(one.member)},
-               {std::to_string(one.percent) + " %"},
-               {or_dash(trouble), trouble.empty() ? Style::plain : Style::bad}});
+  Table table({"Lacking", "Has", "Problem"});
+  for (const auto& lacking : status.lacking) {
+    const std::string& error = lacking.trouble;
+    table.add({{printable(lacking.member)},
+               {std::to_string(lacking.percent) + " %"},
+               {or_dash(error), error.empty() ? Style::plain : Style::bad}});
   }
   return table.render(terminal);
 }

@@ -23,8 +23,8 @@ Error interrupted(std::string cure);
 class TransferPatience {
  public:
   explicit TransferPatience(std::optional<Duration> timeout) : timeout_(timeout) {}
-  // `amount` changes with every progress. `troubled`: all that is awaited says that something is wrong.
-  bool is_over(std::uint64_t amount, bool troubled);
+  // `amount` changes with every progress. `is_stuck`: all that is awaited says that something is wrong.
+  bool is_over(std::uint64_t amount, bool is_stuck);
   Duration waited() const { return std::chrono::steady_clock::now() - began_; }
 
  private:

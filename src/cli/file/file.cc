@@ -83,8 +83,8 @@ void print_file_status(const api::FileStatus& status, Terminal& terminal) {
 
 int run_file_status(const ApiClient& client, const FileOptions& options, Terminal& terminal) {
   const auto timeout = file_timeout(options.timeout);
-  if (const auto fault = timeout ? fault_of_file_name(options.name) : timeout.error())
-    return wrong_usage(terminal, "file status", fault->cause, fault->cure);
+  if (const auto error = timeout ? fault_of_file_name(options.name) : timeout.error())
+    return wrong_usage(terminal, "file status", error->cause, error->cure);
   const console::Interrupts interrupts;
   const auto awaited = wait_for_members(client, options.name, options.wait.value_or("all"),
                                         options.wait ? *timeout : Duration{}, interrupts, terminal);
@@ -103,7 +103,7 @@ void declare_file_history(CLI::App& app, FileOptions& options) {
 }
 
 int run_file_history(const ApiClient& client, const FileOptions& options, Terminal& terminal) {
-  if (const auto fault = fault_of_file_name(options.name)) return wrong_usage(terminal, "file history", *fault);
+  if (const auto error = fault_of_file_name(options.name)) return wrong_usage(terminal, "file history", *error);
   const auto answer = client.call(api::kGetFileHistory, {options.name});
   if (!answer || options.json) return error_or_json(terminal, "file history", answer);
   Table table({"Put (UTC)", "On", "Size", "Mode", "SHA-256", "Copies"});
@@ -124,9 +124,8 @@ void declare_file_delete(CLI::App& app, FileOptions& options) {
   app.add_option("NAME", options.name, "the file's name in the cluster")->required()->type_name("");
   app.add_option("--key", options.key_file, "sign the deletion with this private key, for kv.signers")
       ->type_name("FILE");
-  auto* wait = app.add_option("--wait", options.wait, "follow the rollout of the deletion to its end")
-                   ->check(CLI::IsMember({"applied"}, CLI::ignore_case).description(""))
-                   ->type_name("applied");
+  auto* wait =
+      app.add_option("--wait", options.wait, "follow the rollout of the deletion to its end")->type_name("applied");
   app.add_option("--timeout", options.timeout, "how long to wait (default: no limit)")
       ->type_name("TIME")
       ->needs(wait);
@@ -154,8 +153,11 @@ int delete_file_in_stages(const ApiClient& client, const FileOptions& options, T
 }
 
 int run_file_delete(const ApiClient& client, const FileOptions& options, Terminal& terminal) {
-  if (const auto fault = fault_of_file_name(options.name))
-    return wrong_usage(terminal, "file delete", fault->cause, fault->cure);
+  if (const auto error = fault_of_file_name(options.name))
+    return wrong_usage(terminal, "file delete", error->cause, error->cure);
+  if (options.wait && !is_wait_for_applied(options.wait))
+    return wrong_usage(terminal, "file delete", "--wait takes only \"applied\" here, which follows a rollout",
+                       "delete without --wait; `hearsay kv status` then shows whether all members know of it");
   if (options.wait) return delete_file_in_stages(client, options, terminal);
   if (const auto deleted = delete_file(client, options); !deleted)
     return report(terminal, "file delete", deleted.error());

@@ -80,23 +80,23 @@ class FileGetter {
   }
 
   std::optional<Error> reason_to_end(const api::FileInfo& file) {
-    const std::string& trouble = file.trouble;
+    const std::string& error = file.trouble;
     if (file.state == "unwanted") {
-      if (!trouble.empty()) return Error{Errc::wrong_state, trouble, ""};
+      if (!error.empty()) return Error{Errc::wrong_state, error, ""};
       return Error{Errc::not_found, options_.name + " is only for members with " + tags_text(file.where),
                    "give this member these tags with `hearsay tags`, or get it on another one"};
     }
     const std::string has = base::size_text(file.bytes_here) + " of " + base::size_text(file.size);
-    progress_.show_line("the agent has " + has + (trouble.empty() ? "" : ": " + printable(trouble)));
-    if (!patience_.is_over(file.bytes_here, !trouble.empty())) return std::nullopt;
-    return Error{Errc::timed_out, "the agent has only " + has + (trouble.empty() ? "" : ": " + trouble),
+    progress_.show_line("the agent has " + has + (error.empty() ? "" : ": " + printable(error)));
+    if (!patience_.is_over(file.bytes_here, !error.empty())) return std::nullopt;
+    return Error{Errc::timed_out, "the agent has only " + has + (error.empty() ? "" : ": " + error),
                  "the transfer continues; `hearsay file status " + options_.name + "` shows who has it"};
   }
 
   Result<void> copy(const api::FileInfo& file, int fd, const std::string& what) {
     double done = 0;
     return fetch_contents(client_, file, interrupts_, [&](std::string_view bytes) -> Result<void> {
-      if (!disk::write_all(fd, bytes)) return disk::io_fault("cannot write " + what, errno, "path");
+      if (!disk::write_all(fd, bytes)) return disk::io_error("cannot write " + what, errno, "path");
       done += static_cast<double>(bytes.size());
       progress_.show("copied", done / static_cast<double>(file.size));
       return {};
@@ -122,8 +122,8 @@ class FileGetter {
 
 int run_file_get(const ApiClient& client, const FileGetOptions& options, Terminal& terminal) {
   const auto timeout = file_timeout(options.timeout);
-  if (const auto fault = timeout ? fault_of_file_name(options.name) : timeout.error())
-    return wrong_usage(terminal, "file get", fault->cause, fault->cure);
+  if (const auto error = timeout ? fault_of_file_name(options.name) : timeout.error())
+    return wrong_usage(terminal, "file get", error->cause, error->cure);
   if (options.to == "-" && ::isatty(STDOUT_FILENO) != 0)
     return wrong_usage(terminal, "file get", "standard output is a terminal", "send it to a file or a program");
   std::filesystem::path path = options.to;

@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 #include <boost/json/value.hpp>
 
+#include "cli/client/incomplete.h"
 #include "cli/client/waiting.h"
 #include "cli/file/client.h"
 #include "cli/rollout/follow.h"
@@ -26,7 +27,7 @@ struct FilePutOptions : ClientOptions {
   std::string path;
   std::optional<std::string> name;
   std::optional<std::string> mode;
-  std::vector<std::string> where;
+  std::vector<std::string> tags;
   std::string key_file;
   std::optional<std::string> to;
   std::optional<std::string> wait;
@@ -51,7 +52,7 @@ void declare_file_put(CLI::App& app, FilePutOptions& options) {
       ->type_name("NAME");
   app.add_option("--mode", options.mode, "its permissions, such as 755; without it, those of FILE")
       ->type_name("MODE");
-  repeatable(app.add_option("--where", options.where, "only for members with this tag: role=web; repeatable"),
+  repeatable(app.add_option("--tag,--where", options.tags, "only for members with this tag: role=web; repeatable"),
              "KEY=VALUE");
   add_announce_options(app, options);
 }
@@ -60,7 +61,7 @@ void declare_file_put(CLI::App& app, FilePutOptions& options) {
 Result<api::UploadRequest> plan_of(const FilePutOptions& options, const std::string& name) {
   if (options.path == "-" && !options.name)
     return fail(Errc::invalid_argument, "standard input has no name", "give one with --as NAME");
-  if (auto fault = fault_of_file_name(name)) return Failure(*std::move(fault));
+  if (auto error = fault_of_file_name(name)) return Failure(*std::move(error));
   if (options.path == "-" && ::isatty(STDIN_FILENO) != 0)
     return fail(Errc::invalid_argument, "standard input is a terminal", "name a file, or send one through a pipe");
   std::string mode = options.mode.value_or("644");
@@ -71,7 +72,7 @@ Result<api::UploadRequest> plan_of(const FilePutOptions& options, const std::str
   if (const auto wanted = parse_holders(options.wait.value_or("all"));
       !wanted && !is_wait_for_applied(options.wait))
     return Failure(wanted.error());
-  return pairs_of(options.where, "--where role=web").map([&](const Tags& where) {
+  return pairs_of(options.tags, "--tag role=web").map([&](const Tags& where) {
     return api::UploadRequest{.name = name, .where = where, .signed_ = !options.key_file.empty()};
   });
 }
@@ -173,7 +174,10 @@ int await_announced(const ApiClient& client, const char* command, const std::str
     terminal.out(put_line(*awaited, options.wait.has_value()));
     if (awaited->failure) terminal.out(lacking_table(awaited->status, terminal));
   }
-  if (awaited->failure) return failed(*awaited->failure);
+  if (awaited->failure) {
+    warn_if_alone(client, terminal);
+    return failed(*awaited->failure);
+  }
   warn_of_uncounted(terminal, options.wait, options);
   return kDone;
 }
@@ -231,8 +235,8 @@ int run_file_rollback(const ApiClient& client, const FilePutOptions& options, Te
   const char* command = "file rollback";
   const std::string name = options.name.value_or("");
   const auto timeout = file_timeout(options.timeout);
-  if (const auto fault = timeout ? fault_of_file_name(name) : timeout.error())
-    return wrong_usage(terminal, command, *fault);
+  if (const auto error = timeout ? fault_of_file_name(name) : timeout.error())
+    return wrong_usage(terminal, command, *error);
   if (const auto wanted = parse_holders(options.wait.value_or("all"));
       !wanted && !is_wait_for_applied(options.wait))
     return wrong_usage(terminal, command, wanted.error());

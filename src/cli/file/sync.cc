@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "agent/handlers/orphans.h"
+#include "base/duration_text.h"
 #include "base/rng.h"
 #include "cli/file/client.h"
 #include "cli/sync/dir_sync.h"
@@ -52,7 +53,7 @@ class AgentFiles final : public FileContents {
     return fetch_contents(client_, api::parse<api::FileInfo>(value), interrupts_,
                           [&](std::string_view bytes) -> Result<void> {
                             if (!disk::write_all(fd, bytes))
-                              return disk::io_fault("cannot write " + what, errno, "directory");
+                              return disk::io_error("cannot write " + what, errno, "directory");
                             return {};
                           });
   }
@@ -88,7 +89,7 @@ class AgentFiles final : public FileContents {
 struct Wanted {
   Files files{};
   std::string waits_for{};  // empty: `files` is complete
-  std::string trouble{};
+  std::string error{};
   std::uint64_t bytes_here = 0;
   bool is_refused = false;
 };
@@ -105,9 +106,9 @@ Wanted read_wanted(const ApiClient& client, const std::string& prefix) {
     const std::string name = file.name, state = file.state;
     if (!name.starts_with(prefix) || (state == "unwanted" && file.trouble.empty())) continue;
     wanted.bytes_here += file.bytes_here;
-    if (state != "held" && wanted.trouble.empty()) {
+    if (state != "held" && wanted.error.empty()) {
       wanted.waits_for = name;
-      wanted.trouble = file.trouble;
+      wanted.error = file.trouble;
     }
     wanted.files[name.substr(prefix.size())] =
         api::serialize(api::FileInfo{name, file.size, file.mode, file.sha256, file.id});
@@ -151,8 +152,8 @@ Readiness readiness_for(const ApiClient& client, const std::string& prefix, cons
   if (held.error().code == Errc::refused) return {held.error().cause, true};
   const Wanted wanted = read_wanted(client, prefix);
   if (wanted.waits_for.empty()) return {"it is waiting for " + held.error().cause};
-  if (wanted.trouble.empty()) return {"it is waiting for " + wanted.waits_for};
-  return {"it cannot get " + wanted.waits_for + ": " + wanted.trouble, true};
+  if (wanted.error.empty()) return {"it is waiting for " + wanted.waits_for};
+  return {"it cannot get " + wanted.waits_for + ": " + wanted.error, true};
 }
 
 StagedSource staged_files(const ApiClient& client, const std::string& prefix, const DirSync& sync,
@@ -174,7 +175,7 @@ StagedSource staged_files(const ApiClient& client, const std::string& prefix, co
 
 int run_file_sync(const ApiClient& client, const SyncOptions& options, Terminal& terminal) {
   using std::chrono::steady_clock;
-  const auto spread = agent::parse_duration(options.spread.value_or("0"));
+  const auto spread = base::parse_duration(options.spread.value_or("0"));
   if (!spread)
     return wrong_usage(terminal, "file sync", "\"" + *options.spread + "\" is not a duration",
                        "write for example --spread 5m");
@@ -196,14 +197,13 @@ int run_file_sync(const ApiClient& client, const SyncOptions& options, Terminal&
   do {
     if (agent::inherits_orphans()) agent::reap_orphans();
     const Wanted wanted = read_wanted(client, options.prefix);
-    if (wanted.is_refused && options.once)
-      return report(terminal, "file sync", {Errc::refused, wanted.trouble, ""});
+    if (wanted.is_refused && options.once) return report(terminal, "file sync", {Errc::refused, wanted.error, ""});
     if (!wanted.waits_for.empty()) {
       const std::string text =
-          "waiting for " + wanted.waits_for + (wanted.trouble.empty() ? "" : ": " + wanted.trouble);
+          "waiting for " + wanted.waits_for + (wanted.error.empty() ? "" : ": " + wanted.error);
       const std::string without_numbers = text.substr(0, text.find_first_of("0123456789", text.find(": ")));
       if (std::exchange(told, without_numbers) != without_numbers) say(text);
-      if (options.once && patience.is_over(wanted.bytes_here, !wanted.trouble.empty())) return kFailed;
+      if (options.once && patience.is_over(wanted.bytes_here, !wanted.error.empty())) return kFailed;
       continue;
     }
     told.clear();
@@ -216,7 +216,7 @@ int run_file_sync(const ApiClient& client, const SyncOptions& options, Terminal&
       // A machine that has just started takes the files at once.
       const auto pause =
           std::chrono::floor<std::chrono::seconds>(rng.within(applied || options.once ? *spread : Duration{}));
-      if (pause.count() > 0) say("there is a new version; it is taken in " + agent::duration_text(pause));
+      if (pause.count() > 0) say("there is a new version; it is taken in " + base::duration_text(pause));
       due = steady_clock::now() + pause;
     }
     if (steady_clock::now() < *due) continue;

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "agent/version.h"
+#include "cli/help/examples.h"
 
 namespace hearsay::cli {
 namespace {
@@ -35,12 +36,15 @@ void write_command(const CLI::App& app, std::string& out) {
   const auto inner = commands_of(app);
   if (inner.empty()) {
     out += ".SS \"" + roff(usage_of(app)) + "\"\n" + roff(app.get_description()) + ".\n";
-    for (const auto* option : app.get_options()) {
+    for (const auto* option : shown_options(app)) {
       const std::string type = option->get_type_name();
       out += ".TP\n\\fB" + roff(names_of(*option)) + "\\fR";
       if (!type.empty()) out += " \\fI" + roff(type) + "\\fR";
       out += "\n" + roff(option->get_description()) + "\n";
     }
+    out += ".PP\nExamples:\n.RS\n.nf\n";
+    for (const std::string& example : examples_of(app)) out += roff(example) + "\n";
+    out += ".fi\n.RE\n";
   }
   for (const auto* command : inner) write_command(*command, out);
 }
@@ -55,7 +59,7 @@ std::string shell_text(std::string_view text) {  // for a shell, in single quote
 std::string words_of(const CLI::App& app) {
   std::string out;
   for (const auto* command : commands_of(app)) out += (out.empty() ? "" : " ") + command->get_name();
-  for (const auto* option : app.get_options()) {
+  for (const auto* option : shown_options(app)) {
     for (const auto& name : option->get_lnames()) out += (out.empty() ? "--" : " --") + name;
   }
   return out;
@@ -93,15 +97,17 @@ complete -o default -F _hearsay hearsay
 
 void write_fish(const CLI::App& app, std::string& out) {
   const std::string path = path_of(app);
-  const std::string condition =
-      path.empty() ? "__fish_use_subcommand" : "__fish_seen_subcommand_from " + app.get_name();
+  std::string condition = path.empty() ? "__fish_use_subcommand" : "__fish_seen_subcommand_from " + app.get_name();
+  // Several groups have a `list` or a `get`, each with its own options.
+  if (path.find(' ') != std::string::npos)
+    condition += "; and __fish_seen_subcommand_from " + app.get_parent()->get_name();
   std::string none_yet = condition + "; and not __fish_seen_subcommand_from";
   for (const auto* command : commands_of(app)) none_yet += " " + command->get_name();
   for (const auto* command : commands_of(app)) {
     out += "complete -c hearsay -f -n " + shell_text(path.empty() ? condition : none_yet) + " -a " +
            command->get_name() + " -d " + shell_text(command->get_description()) + "\n";
   }
-  for (const auto* option : app.get_options()) {
+  for (const auto* option : shown_options(app)) {
     for (const auto& name : option->get_lnames()) {
       out += "complete -c hearsay -n " + shell_text(condition) + " -l " + name +
              (option->get_type_name().empty() ? "" : " -r") + " -d " + shell_text(option->get_description()) + "\n";
@@ -119,6 +125,10 @@ std::string full_name(const CLI::App* app) {
 std::vector<const CLI::App*> commands_of(const CLI::App& app) {
   const auto all = app.get_subcommands([](const CLI::App*) { return true; });
   return {all.begin(), all.end()};
+}
+
+std::vector<const CLI::Option*> shown_options(const CLI::App& app) {
+  return app.get_options([](const CLI::Option* option) { return !option->get_group().empty(); });
 }
 
 std::string names_of(const CLI::Option& option) {
@@ -141,17 +151,25 @@ std::string usage_of(const CLI::App& app) {
 }
 
 std::string help_of(const CLI::App& app) {
-  const CLI::App* parent = app.get_parent();
-  return app.help(parent == nullptr ? "" : full_name(parent));
+  // App::help() would describe the subcommand that was typed, which for `hearsay help` is help itself.
+  std::string text = app.get_formatter()->make_help(&app, full_name(&app), CLI::AppFormatMode::Normal);
+  text += "\nExamples:\n";
+  for (const std::string& example : examples_of(app)) text += "  " + example + "\n";
+  return text;
 }
 
 std::string man_page(const CLI::App& app) {
   std::string out =
       ".TH HEARSAY 1 \"\" \"hearsay " + roff(std::string(agent::version())) + "\" \"User Commands\"\n";
-  out += ".SH NAME\nhearsay \\- the gossip layer for a cluster\n";
+  out += ".SH NAME\nhearsay \\- membership, service discovery and shared configuration for a cluster\n";
   out += ".SH SYNOPSIS\n.B hearsay\n\\fICOMMAND\\fR [\\fIOPTION\\fR]...\n";
-  out += ".SH DESCRIPTION\n" + roff(app.get_description()) + "\n.SH COMMANDS\n";
-  write_command(app, out);
+  out += ".SH DESCRIPTION\n" + roff(app.get_description()) + "\n";
+  std::string heading;
+  for (const CLI::App* command : commands_of(app)) {
+    if (command->get_group() != heading) out += ".SH \"COMMANDS: " + roff(command->get_group()) + "\"\n";
+    heading = command->get_group();
+    write_command(*command, out);
+  }
   out +=
       ".SH SIGNALS OF THE AGENT\n.TP\nSIGINT\nleaves the cluster and exits\n.TP\nSIGTERM\nexits without leaving, "
       "as "

@@ -17,6 +17,8 @@ namespace hearsay::cli {
 std::string full_name(const CLI::App* app);
 // The subcommands of a group, or of the program.
 std::vector<const CLI::App*> commands_of(const CLI::App& app);
+// The options and positionals of a command, without hidden ones.
+std::vector<const CLI::Option*> shown_options(const CLI::App& app);
 // "-h, --help", or a positional's name.
 std::string names_of(const CLI::Option& option);
 // "hearsay kv put KEY [VALUE]".

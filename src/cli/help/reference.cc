@@ -9,6 +9,7 @@
 #include "agent/config/schema.h"
 #include "agent/config/settings.h"
 #include "base/words.h"
+#include "cli/help/examples.h"
 #include "cli/help/manual.h"
 #include "cli/sync/config.h"
 
@@ -108,15 +109,31 @@ std::set<std::string> client_rows(const CLI::App& program) {
 
 void write_command(const CLI::App& app, const std::set<std::string>& known, std::string& out) {
   const auto inner = commands_of(app);
+  if (!inner.empty()) out += "\n## " + full_name(&app) + "\n\n" + cell(app.get_description()) + ".\n";
   for (const CLI::App* command : inner) write_command(*command, known, out);
   if (!inner.empty()) return;
   out += "\n## " + full_name(&app) + "\n\n`" + usage_of(app) + "`\n\n" + cell(app.get_description()) + ".\n";
   std::string rows;
-  for (const CLI::Option* option : app.get_options()) {
+  for (const CLI::Option* option : shown_options(app)) {
     const std::string row = row_of(*option);
     if (!known.contains(row)) rows += row;
   }
   if (!rows.empty()) out += "\n| option | meaning |\n|---|---|\n" + rows;
+  out += "\n```sh\n";
+  for (const std::string& example : examples_of(app)) out += example + "\n";
+  out += "```\n";
+}
+
+// A line for each heading of --help, with links to its commands.
+std::string commands_by_task(const CLI::App& program) {
+  std::string out = "\n## Commands by task\n";
+  std::string heading;
+  for (const CLI::App* command : commands_of(program)) {
+    out += command->get_group() == heading ? ", " : "\n- " + command->get_group() + ": ";
+    heading = command->get_group();
+    out += "[" + command->get_name() + "](#hearsay-" + command->get_name() + ")";
+  }
+  return out + "\n";
 }
 
 constexpr const char* kCommandsHead = R"(# Commands
@@ -140,6 +157,7 @@ std::string commands_page(const CLI::App& program) {
   const auto known = client_rows(program);
   std::string out = kCommandsHead;
   for (const std::string& row : known) out += row;
+  out += commands_by_task(program);
   for (const CLI::App* command : commands_of(program)) write_command(*command, known, out);
   return out;
 }

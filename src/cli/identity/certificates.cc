@@ -20,27 +20,27 @@ int run_identity_list(const ApiClient& client, const ClientOptions& options, Ter
   const auto answer = client.call(api::kListIdentities);
   if (!answer || options.json) return error_or_json(terminal, "identity list", answer);
   Table members({"Member", "Key", "State", "Signed by", "Invitation", "Role", "Write"});
-  for (const api::Identity& one : answer->members) {
-    members.add({{printable(one.name)},
-                 {printable(one.key)},
-                 {one.retired    ? "retired"
-                  : one.stolen   ? "stolen"
-                  : one.revoked  ? "revoked"
-                  : one.admitter ? "admitter"
-                                 : "valid"},
-                 {one.issuer.empty() ? "(owner)" : printable(one.issuer)},
-                 {or_dash(printable(one.invitation))},
-                 {printable(one.role)},
-                 {or_dash(listed(one.write))}});
+  for (const api::Identity& identity : answer->members) {
+    members.add({{printable(identity.name)},
+                 {printable(identity.key)},
+                 {identity.retired    ? "retired"
+                  : identity.stolen   ? "stolen"
+                  : identity.revoked  ? "revoked"
+                  : identity.admitter ? "admitter"
+                                      : "valid"},
+                 {identity.issuer.empty() ? "(owner)" : printable(identity.issuer)},
+                 {or_dash(printable(identity.invitation))},
+                 {printable(identity.role)},
+                 {or_dash(listed(identity.write))}});
   }
   Table invitations({"Invitation", "For", "Role", "Uses left", "Expires", "Made by"});
-  for (const api::Invitation& one : answer->invitations)
-    invitations.add({{printable(one.id)},
-                     {printable(one.name)},
-                     {printable(one.role)},
-                     {std::to_string(one.uses_left)},
-                     {printable(one.expires)},
-                     {or_dash(printable(one.issuer))}});
+  for (const api::Invitation& invitation : answer->invitations)
+    invitations.add({{printable(invitation.id)},
+                     {printable(invitation.name)},
+                     {printable(invitation.role)},
+                     {std::to_string(invitation.uses_left)},
+                     {printable(invitation.expires)},
+                     {or_dash(printable(invitation.issuer))}});
   terminal.out(answer->members.empty()
                    ? "This member has no identity. `hearsay identity init` begins a cluster that has them.\n"
                    : members.render(terminal) + "\nOwners: " + listed(answer->owners) + "\n");
@@ -93,15 +93,15 @@ int run_revoke(const ApiClient& client, const CertificateOptions& options, Termi
                  "members log those that they refuse"});
   std::vector<std::string> admitted;
   std::vector<std::string> away;
-  for (const api::Identity& one : all->members) {
-    if (!one.revoked && one.issuer == request.member) admitted.push_back(one.name);
-    if (one.admitter && !request.stolen && (one.name == request.member || one.key == request.member))
+  for (const api::Identity& identity : all->members) {
+    if (!identity.revoked && identity.issuer == request.member) admitted.push_back(identity.name);
+    if (identity.admitter && !request.stolen && (identity.name == request.member || identity.key == request.member))
       print_notes(terminal, {"its revocations that only absent members know will still count; if it was stolen, "
                              "repeat this with --stolen"});
   }
   const auto members = client.call(api::kListMembers);
-  for (const api::Member& one : members.answer.members) {
-    if (one.status == "failed") away.push_back(one.name);
+  for (const api::Member& member : members.answer.members) {
+    if (member.status == "failed") away.push_back(member.name);
   }
   if (!admitted.empty())
     print_notes(terminal, {"the members that it has admitted stay; check them: " + base::listed(admitted)});

@@ -61,7 +61,7 @@ int run_identity_cancel(const ApiClient& client, const InviteOptions& options, T
 }  // namespace
 
 Command invite_command() {
-  return {"invite", "Make the line with which a new member joins", &declare_invite, &run_invite};
+  return {"invite", "Create an invitation with which a new member joins", &declare_invite, &run_invite};
 }
 Command identity_cancel_command() {
   return {"identity cancel", "Cancel an invitation", &declare_identity_cancel, &run_identity_cancel};

@@ -89,8 +89,9 @@ int report_change(Terminal& terminal, std::string_view command, const ChangeOpti
   } else {
     terminal.out(printable(done) + "\n");
   }
-  if (answer->wait && !answer->wait->error) warn_of_uncounted(terminal, options.waiting.wait, options);
-  return report_waiting(terminal, command, answer->wait);
+  if (!answer->wait) return kDone;
+  if (!answer->wait->error) warn_of_uncounted(terminal, options.waiting.wait, options);
+  return report_failed_wait(terminal, command, *answer->wait, options);
 }
 
 }  // namespace hearsay::cli

@@ -1,4 +1,4 @@
-// `hearsay keys`: lists and changes the keys of the whole cluster. Keys are shown by their fingerprints.
+// `hearsay keys`: lists and changes the cluster's encryption keys. Keys are shown by their fingerprints.
 //
 // The agent does the work (ManageKeys, RotateKeys). This file reads or makes the key, and prints the answers.
 #include <sys/random.h>
@@ -11,6 +11,7 @@
 
 #include "base/base64.h"
 #include "base/listed.h"
+#include "base/words.h"
 #include "cli/client/api_client.h"
 #include "cli/command.h"
 #include "cli/options.h"
@@ -23,31 +24,44 @@ namespace {
 namespace json = boost::json;
 
 struct KeysOptions : ClientOptions {
-  std::string action;
+  std::string action;  // the subcommand's name
   std::string key;
   std::string key_file;
   bool show_keys = false;
   bool force = false;
 };
 
-void declare_keys(CLI::App& app, KeysOptions& options) {
+// All subcommands accept these, because released versions did. Each hides those that have no effect on it.
+void add_keys_options(CLI::App& app, KeysOptions& options) {
+  options.action = app.get_name();
   add_client_options(app, options);
-  app.add_option("ACTION", options.action,
-                 "list, install, use, remove; or rotate: a new key in place of all others")
-      ->required()
-      ->check(CLI::IsMember({"list", "install", "use", "remove", "rotate"}))
-      ->type_name("");
-  app.add_option(
-         "KEY", options.key,
-         "in base64, or the fingerprint of one that a member has; - reads it from standard input, so that it "
-         "does not show in `ps`. rotate makes one if none is given")
-      ->type_name("");
-  app.add_option(
-         "--key-file", options.key_file,
-         "read the key from this file, as `hearsay keygen` prints it; rotate makes the file if it is not there")
+  app.add_option("--key-file", options.key_file, "read the key from this file, as `hearsay keygen` prints it")
       ->type_name("FILE");
-  app.add_flag("--show-keys", options.show_keys, "rotate: print the new key at the end");
+  app.add_flag("--show-keys", options.show_keys, "print the new key at the end");
   app.add_flag("--force", options.force, "continue without members that are down or do not answer, and name them");
+}
+
+void declare_keys_list(CLI::App& app, KeysOptions& options) {
+  add_keys_options(app, options);
+  hide_options(app, {"--key-file", "--show-keys", "--force"});
+}
+
+void declare_keys_change(CLI::App& app, KeysOptions& options) {
+  add_keys_options(app, options);
+  hide_options(app, {"--show-keys"});
+  app.add_option("KEY", options.key,
+                 "in base64, or the fingerprint of one that a member has; - reads it from standard input, so that "
+                 "it does not show in `ps`")
+      ->type_name("");
+}
+
+void declare_keys_rotate(CLI::App& app, KeysOptions& options) {
+  add_keys_options(app, options);
+  app.get_option("--key-file")
+      ->description("read the key from this file; if it does not exist, write a new key to it");
+  app.add_option("KEY", options.key,
+                 "in base64, or a fingerprint; - reads it from standard input (default: a new key)")
+      ->type_name("");
 }
 
 // A command may wait for members that restart, and asks each member three times for a check and for a change.
@@ -55,12 +69,6 @@ constexpr std::chrono::seconds kKeyRoundMax{300};
 constexpr std::chrono::seconds kRotationMax{1800};
 
 // ---- the key ----
-
-std::string trimmed(const std::string& text) {
-  constexpr const char* kSpace = " \t\r\n";
-  const auto begin = text.find_first_not_of(kSpace);
-  return begin == std::string::npos ? "" : text.substr(begin, text.find_last_not_of(kSpace) + 1 - begin);
-}
 
 Result<std::string> new_key() {
   Bytes key(32);
@@ -87,7 +95,7 @@ Result<std::string> read_key(const KeysOptions& options) {
   } else if (text.empty()) {
     return new_key();
   }
-  text = trimmed(text);
+  text = std::string(base::trim(text));
   const auto key = base::from_base64(text);
   if (is_key_fingerprint(text) || (key && (key->size() == 16 || key->size() == 24 || key->size() == 32)))
     return text;
@@ -218,7 +226,7 @@ void print_rotation(Terminal& terminal, const ApiClient& client, const api::Keys
   std::vector<std::string> names = absent_in(answer.absent);
   for (const auto& member : answer.rotation->left_out) {
     const std::string name = printable(member.name) + " (";
-    if (std::ranges::none_of(names, [&](const std::string& one) { return one.starts_with(name); }))
+    if (std::ranges::none_of(names, [&](const std::string& listed) { return listed.starts_with(name); }))
       names.push_back(name + printable(member.reason) + ")");
   }
   print_absent(terminal, client, names, key);
@@ -247,15 +255,13 @@ int rotate(const KeysOptions& options, const ApiClient& client, Terminal& termin
   }
   const auto asked = change_keys(client, "rotate", *key, options.force);
   auto error = asked ? error_in(asked->error) : asked.error();
-  if (error) {
-    if (asked) error->cause += "; the rotation is unfinished";
+  if (error && asked) {
+    error->cause += "; the rotation is unfinished";
     // Without a key, the same command would make another one.
-    error->cure = error->cure.substr(0, error->cure.find(", then give the same command again"));
-    if (asked || error->code != Errc::not_found) {
-      error->cure +=
-          std::string(error->cure.empty() ? "" : "; ") +
-          (asked ? "then `hearsay keys rotate " + name + "` finishes it" : "then run the same command again");
-    }
+    error->cure += std::string(error->cure.empty() ? "" : "; ") +
+                   "to finish this rotation, name its key: `hearsay keys rotate " + name + "`";
+  } else if (error && error->code != Errc::not_found) {
+    error->cure += std::string(error->cure.empty() ? "" : "; ") + "then run the same command again";
   }
   const bool shows_key = options.show_keys && !is_key_fingerprint(*key);
   if (options.json) {
@@ -273,7 +279,8 @@ int rotate(const KeysOptions& options, const ApiClient& client, Terminal& termin
   return error ? report(terminal, "keys rotate", *error) : kDone;
 }
 
-int show_keys(const ApiClient& client, const KeysOptions& options, Terminal& terminal) {
+int run_keys_list(const ApiClient& client, const KeysOptions& options, Terminal& terminal) {
+  if (!options.key_file.empty()) return wrong_usage(terminal, "keys", "list takes no key", "leave it out");
   const auto answer = list_keys(client);
   if (!answer || options.json)
     return error_or_json(terminal, "keys", answer) != kDone || answer->error ? kFailed : kDone;
@@ -283,15 +290,12 @@ int show_keys(const ApiClient& client, const KeysOptions& options, Terminal& ter
   return answer->error ? report(terminal, "keys", *error_in(answer->error)) : kDone;
 }
 
-int run_keys(const ApiClient& client, const KeysOptions& options, Terminal& terminal) {
+int run_keys_change(const ApiClient& client, const KeysOptions& options, Terminal& terminal) {
   const std::string& action = options.action;
-  const bool list = action == "list";
   const bool given = !options.key.empty() || !options.key_file.empty();
-  if (list && given) return wrong_usage(terminal, "keys", "list takes no key", "leave it out");
   if (!options.key.empty() && !options.key_file.empty())
     return wrong_usage(terminal, "keys", "there is a key, and --key-file", "give one of the two");
   if (action == "rotate") return rotate(options, client, terminal);
-  if (list) return show_keys(client, options, terminal);
   if (!given)
     return wrong_usage(terminal, "keys", action + " needs a key", "name it, or - to read it from standard input");
 
@@ -317,8 +321,26 @@ int run_keys(const ApiClient& client, const KeysOptions& options, Terminal& term
 
 }  // namespace
 
-Command keys_command() {
-  return {"keys", "List or change the keys of the whole cluster", &declare_keys, &run_keys};
+Command keys_list_command() {
+  return {"keys list", "List the encryption keys, and which members have them", &declare_keys_list, &run_keys_list};
+}
+
+Command keys_rotate_command() {
+  return {"keys rotate", "Replace all encryption keys with a new one, on all members", &declare_keys_rotate,
+          &run_keys_change};
+}
+
+Command keys_install_command() {
+  return {"keys install", "Give all members another key with which they can decrypt", &declare_keys_change,
+          &run_keys_change};
+}
+
+Command keys_use_command() {
+  return {"keys use", "Make all members encrypt with an installed key", &declare_keys_change, &run_keys_change};
+}
+
+Command keys_remove_command() {
+  return {"keys remove", "Remove an encryption key from all members", &declare_keys_change, &run_keys_change};
 }
 
 }  // namespace hearsay::cli

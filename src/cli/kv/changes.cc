@@ -9,10 +9,11 @@
 #include <string_view>
 #include <utility>
 
-#include "agent/text.h"
 #include "api/bytes.h"
+#include "api/text.h"
 #include "base/base64.h"
 #include "base/types/scope.h"
+#include "base/words.h"
 #include "cli/client/api_client.h"
 #include "cli/kv/copy.h"
 #include "hearsay/kv.h"
@@ -53,7 +54,7 @@ Result<std::optional<api::KvChange>> change_of(const json::value& entry) {
   if (!at(entry, "key").is_string())
     return wrong(R"(it has no "key"; an entry looks like {"key": "a", "value": "1"})");
   const auto read = api::from_json<api::KvEntry>(entry);
-  if (const auto fault = fault_of_kv_key(read.key)) return Failure(*fault);
+  if (const auto error = fault_of_kv_key(read.key)) return Failure(*error);
   const auto& base64 = at(entry, "base64");
   if (!at(entry, "value").is_string() && !at(entry, "value").is_null() && base64.is_null())
     return wrong("its \"value\" is not a string, and needs quotes");
@@ -65,7 +66,7 @@ Result<std::optional<api::KvChange>> change_of(const json::value& entry) {
   api::KvChange change{read.key, api::kv_value_of(value)};
   if (read.siblings > 0) change.replaces.emplace();
   if (read.ends_ms) {
-    const auto now = agent::wall_now().time_since_epoch() / std::chrono::milliseconds(1);
+    const auto now = api::wall_now().time_since_epoch() / std::chrono::milliseconds(1);
     const std::int64_t left = std::max<std::int64_t>(*read.ends_ms, 0) - now;
     if (left < 1000) return std::optional<api::KvChange>();
     if (left > kKvTtlMax / std::chrono::milliseconds(1)) return wrong("its time to live is over ten years");
@@ -139,7 +140,7 @@ class Reader {
   void set_flags(const std::string& key, const std::string& number) {
     if (number == "0") return;
     const bool fits =
-        agent::to_number<std::uint64_t>(number) && key.size() + base::kConsulFlagsPrefix.size() <= kKvKeyBytesMax;
+        base::to_number<std::uint64_t>(number) && key.size() + base::kConsulFlagsPrefix.size() <= kKvKeyBytesMax;
     if (fits) changes.flags[key] = number;
     if (!fits) changes.unusable_flags.push_back(key);
   }

@@ -7,10 +7,10 @@
 #include <filesystem>
 
 #include "base/utf8.h"
-#include "console/terminal.h"
 #include "cli/sync/modes.h"
 #include "cli/template/names.h"
 #include "cli/template/syntax.h"
+#include "console/terminal.h"
 #include "hearsay/kv.h"
 #include "hearsay/rollouts.h"
 #include "runtime/disk/file.h"
@@ -50,7 +50,7 @@ class CheckoutReader {
       if (is_left_out(path)) continue;
       if (auto read = read_entry(path, readers, modes); !read) return read;
     }
-    if (error) return disk::io_fault("cannot read " + (root_ / below).string(), error.value(), "directory");
+    if (error) return disk::io_error("cannot read " + (root_ / below).string(), error.value(), "directory");
     if (!modes.empty()) files[below + std::string(kModesFile)] = encode_modes(modes);
     return {};
   }
@@ -112,12 +112,12 @@ class CheckoutReader {
   }
 
   Result<void> read_entry(const std::string& path, mode_t readers, ModeList& modes) {
-    if (const auto fault = fault_of_kv_key(path)) return unusable(path, "cannot be a key: " + fault->cause);
+    if (const auto error = fault_of_kv_key(path)) return unusable(path, "cannot be a key: " + error->cause);
     if (path.starts_with("..")) return unusable(path, "begins with \"..\", as only the files of a sync may");
     if (auto checked = check_link(path); !checked) return checked;
     struct stat status {};
     if (::stat((root_ / path).c_str(), &status) != 0)
-      return disk::io_fault("cannot read " + path, errno, "directory");
+      return disk::io_error("cannot read " + path, errno, "directory");
     if (S_ISDIR(status.st_mode)) return read_directory(path + "/", readers & (status.st_mode << 2));
     if (!S_ISREG(status.st_mode)) return unusable(path, "is neither a file nor a directory");
     if (std::cmp_greater(status.st_size, kKvValueBytesMax)) {

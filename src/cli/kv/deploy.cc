@@ -49,7 +49,7 @@ void declare_kv_deploy(CLI::App& app, DeployOptions& options) {
                       "95%, all, or 7");
 }
 
-std::optional<Error> fault_of_deploy_prefix(const std::string& prefix) {
+std::optional<Error> validate_deploy_prefix(const std::string& prefix) {
   // An empty part usually comes from a shell variable that is not set.
   if (prefix.empty() || prefix.starts_with('/') || prefix.find("//") != std::string::npos)
     return Error{Errc::invalid_argument, "the prefix \"" + prefix + "\" has an empty part",
@@ -75,7 +75,7 @@ Result<DeployedKeys> read_deployed(const ApiClient& client, const std::string& p
   if (!listed) return Failure(listed.error());
   if (!was_incomplete()) return keys;
   return fail(Errc::wrong_state, "this agent may lack some keys, so it cannot tell what differs",
-              "wait until it has found its cluster, or deploy on another member");
+              "deploy on another member, or see `hearsay info` for the cause");
 }
 
 Result<FileChanges> changes_to_deploy(const DeployedKeys& before, const Files& wanted, const std::string& prefix) {
@@ -210,8 +210,8 @@ FileChanges repeated_write(const Files& wanted, const std::string& prefix) {
 
 int run_kv_deploy(const ApiClient& client, const DeployOptions& options, Terminal& terminal) {
   const auto failed = [&](const Error& error) { return report(terminal, kDeployCommand, error); };
-  if (const auto fault = fault_of_deploy_prefix(options.prefix))
-    return wrong_usage(terminal, kDeployCommand, *fault);
+  if (const auto error = validate_deploy_prefix(options.prefix))
+    return wrong_usage(terminal, kDeployCommand, *error);
   const auto checkout = read_checkout(options.dir, options.excluded);
   if (!checkout) return failed(checkout.error());
   for (const std::string& warning : checkout->warnings) terminal.err("warning: " + printable(warning) + "\n");

@@ -8,20 +8,20 @@
 #include <set>
 
 #include "agent/consul/kv_entries.h"
-#include "agent/text.h"
 #include "api/bytes.h"
 #include "base/listed.h"
+#include "base/words.h"
 #include "cli/client/api_client.h"
 #include "cli/client/follow.h"
 #include "cli/client/incomplete.h"
 #include "cli/command.h"
-#include "console/progress.h"
 #include "cli/kv/changes.h"
 #include "cli/kv/copy.h"
 #include "cli/kv/store_copy.h"
 #include "cli/kv/warnings.h"
 #include "cli/options.h"
 #include "cli/snapshot/rollouts.h"
+#include "console/progress.h"
 #include "hearsay/files.h"
 #include "hearsay/kv.h"
 #include "hearsay/kv_signed.h"
@@ -50,7 +50,7 @@ Result<void> add_flags_to_lines(const KvLinesOptions& options, std::map<std::str
   return each_entry(*client, agent::consul::flags_key(options.what).substr(0, kKvKeyBytesMax), true,
                     [&](const api::KvEntry& flags) {
                       const auto key = lines.find(flags.key.substr(agent::consul::flags_key("").size()));
-                      const auto number = agent::to_number<std::uint64_t>(value_of(flags.content)).value_or(0);
+                      const auto number = base::to_number<std::uint64_t>(value_of(flags.content)).value_or(0);
                       if (key == lines.end() || number == 0) return;
                       std::string& text = key->second;
                       const auto latest =
@@ -115,16 +115,16 @@ Result<Imported> write_changes(const ApiClient& client, std::vector<api::KvChang
     const api::KvWrite body{{rest.begin(), rest.first(count).end()}};
     const auto answer = client.call(api::kWriteKv, body, kLong);
     api::KvChange& first = changes[next];
-    const Errc fault = answer ? Errc() : answer.error().code;
+    const Errc code = answer ? Errc() : answer.error().code;
     if (answer) {
       ++done.writes;
       most = std::min(2 * most, kKvChangesMax);
-    } else if (fault == Errc::outdated && count > count_for_one_write(rest, 1, 0)) {
-      most = count / 2;  // perhaps only some of them are outdated, so try fewer at a time
+    } else if ((code == Errc::outdated || code == Errc::too_large) && count > count_for_one_write(rest, 1, 0)) {
+      most = count / 2;  // perhaps only some are outdated, or they replace too many siblings
       continue;
-    } else if (fault == Errc::outdated) {
+    } else if (code == Errc::outdated) {
       ++done.outdated;
-    } else if (fault == Errc::invalid_argument && std::exchange(first.replaces, std::nullopt)) {
+    } else if (code == Errc::invalid_argument && std::exchange(first.replaces, std::nullopt)) {
       ++done.replaced;
       continue;
     } else {
@@ -229,7 +229,8 @@ int run_kv_import(const ApiClient& client, const KvLinesOptions& options, Termin
   }
   auto all = records_to_import(client, changes->all, terminal);
   if (!all) return report(terminal, "kv import", all.error());
-  if (std::erase_if(changes->all, [](const api::KvChange& one) { return is_rollout_key(one.key); }) > all->size())
+  if (std::erase_if(changes->all, [](const api::KvChange& change) { return is_rollout_key(change.key); }) >
+      all->size())
     terminal.err("hearsay kv import: note: the records of earlier rollouts are left out\n");
   const auto deleted =
       options.replace ? add_deletions(client, *options.replace, *changes, terminal) : Result<std::size_t>(0);
@@ -245,8 +246,8 @@ int run_kv_import(const ApiClient& client, const KvLinesOptions& options, Termin
                                              {"deleted", *deleted},
                                              {"outdated", done->outdated},
                                              {"replaced", done->replaced}});
-  const auto also = [](std::size_t count, const char* one, const char* many) {
-    return count == 0 ? "" : "; " + counted(count, one, many);
+  const auto also = [](std::size_t count, const char* singular, const char* many) {
+    return count == 0 ? "" : "; " + counted(count, singular, many);
   };
   terminal.out(
       counted(values, "value is written", "values are written") +

@@ -6,8 +6,9 @@
 #include <iostream>
 #include <iterator>
 
-#include "agent/text.h"
 #include "api/bytes.h"
+#include "base/duration_text.h"
+#include "base/words.h"
 #include "cli/client/api_client.h"
 #include "cli/client/follow.h"
 #include "cli/client/incomplete.h"
@@ -91,7 +92,7 @@ int run_kv_get(const ApiClient& client, const KvOptions& options, Terminal& term
     if (name != "hearsay-siblings") continue;
     terminal.err(
         "note: " +
-        counted(agent::to_number<std::int64_t>(value).value_or(0), "other value stands", "other values stand") +
+        counted(base::to_number<std::int64_t>(value).value_or(0), "other value stands", "other values stand") +
         " beside this one; `hearsay kv siblings " + printable(options.key) + "` shows all\n");
   }
   return kDone;
@@ -250,7 +251,7 @@ int run_kv_put(const ApiClient& client, const KvOptions& options, Terminal& term
   }
   api::KvChange change{options.key, api::kv_value_of(value)};
   if (options.ttl) {
-    const auto ttl = agent::parse_duration(*options.ttl);
+    const auto ttl = base::parse_duration(*options.ttl);
     if (!ttl || *ttl < std::chrono::seconds(1)) {
       return wrong_usage(terminal, "kv put", "\"" + *options.ttl + "\" is not a valid time to live",
                          "write for example --ttl 1h, at least 1s");
@@ -291,14 +292,20 @@ int delete_below(const ApiClient& client, const KvOptions& options, Terminal& te
     return kDone;
   }
   Answer<api::KvWritten> last;
+  std::size_t most = kKvChangesMax;
   for (std::size_t next = 0; next < keys.size();) {
     Changes changes;
-    for (; next < keys.size() && changes.size() < kKvChangesMax; ++next)
+    for (; next < keys.size() && changes.size() < most; ++next)
       changes.push_back({.key = keys[next], .delete_ = true});
     if (changes.size() == keys.size() && is_wait_for_applied(options.waiting.wait))
       return write_and_follow(client, "kv delete", options, changes, terminal);
     const std::size_t before = next - changes.size();
     auto answer = send(client, options, std::move(changes));
+    if (!answer && answer.error().code == Errc::too_large && next - before > 1) {
+      most = (next - before) / 2;  // these keys have many siblings
+      next = before;
+      continue;
+    }
     if (!answer) {
       Error error = answer.error();
       error.cause += "; " + std::to_string(before) + " of " + std::to_string(keys.size()) + " keys are deleted";
@@ -316,6 +323,10 @@ int run_kv_delete(const ApiClient& client, const KvOptions& options, Terminal& t
     return wrong_usage(terminal, "kv delete", "no key is named", "`hearsay kv delete KEY`, or --prefix app/");
   Changes changes;
   for (const auto& key : options.keys) {
+    if (key.ends_with('/'))
+      terminal.err(printable("note: " + key + " names one key; `hearsay kv delete --prefix " + key +
+                             "` deletes the keys below it") +
+                   "\n");
     if (options.dry_run) terminal.out(printable(key) + "\n");
     changes.push_back({.key = key, .delete_ = true});
   }
@@ -407,17 +418,17 @@ void print_store(Terminal& terminal, const api::KvFigures& answer) {
   row("entries", std::to_string(answer.entries));
   row("bytes", std::to_string(answer.bytes));
   row("deleted keys", std::to_string(answer.deleted));
-  const std::string& fault = answer.fault;
+  const std::string& error = answer.fault;
   const auto unsaved = answer.unsaved;
-  if (!fault.empty()) {
-    row("disk", printable(fault), Style::bad);
+  if (!error.empty()) {
+    row("disk", printable(error), Style::bad);
   } else if (unsaved > 0) {
     row("disk", counted(unsaved, "entry is", "entries are") + " on the way");
   }
-  const auto clock = agent::to_number<std::int64_t>(answer.clock_ms).value_or(0);
+  const auto clock = base::to_number<std::int64_t>(answer.clock_ms).value_or(0);
   if (clock != 0) {
     row("clock",
-        agent::duration_text(std::chrono::milliseconds(std::abs(clock))) + (clock > 0 ? " ahead of" : " behind") +
+        base::duration_text(std::chrono::milliseconds(std::abs(clock))) + (clock > 0 ? " ahead of" : " behind") +
             " most others': set it",
         Style::warn);
   }
@@ -427,7 +438,7 @@ void print_store(Terminal& terminal, const api::KvFigures& answer) {
 }
 
 int run_kv_status(const ApiClient& client, const KvOptions& options, Terminal& terminal) {
-  const auto timeout = agent::parse_duration(options.timeout);
+  const auto timeout = base::parse_duration(options.timeout);
   if (!timeout || *timeout < std::chrono::milliseconds(1) || *timeout > std::chrono::minutes(10)) {
     return wrong_usage(terminal, "kv status", "\"" + options.timeout + "\" is not a valid timeout",
                        "write for example --timeout 5s, at most 10m");

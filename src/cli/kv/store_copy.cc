@@ -44,7 +44,7 @@ Result<StoreCopy> read_store(const ApiClient& client) {
   if (!ended) return Failure(ApiClient::with_cure(ended.error()));
   if (was_incomplete())
     return fail(Errc::unreachable, "this agent may lack some keys",
-                "wait until it has found its cluster, or use another member");
+                "use another member, or see `hearsay info` for the cause");
   attach_flags(store);
   return store;
 }

@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "cli/client/api_client.h"
 #include "cli/command.h"
 #include "cli/kv/copy.h"
@@ -46,10 +46,10 @@ Cell past_value(const api::KvPastValue& past) {
 int print_version(const std::string& command, const KvValuesOptions& options,
                   const std::vector<api::KvPastValue>& values, Terminal& terminal) {
   bool deleted = false;
-  for (const auto& one : values) {
-    if (one.stamp.version != options.version || !one.ended.empty()) continue;
-    if (!one.deleted) {
-      print_value(terminal, value_of(one.content));
+  for (const auto& value : values) {
+    if (value.stamp.version != options.version || !value.ended.empty()) continue;
+    if (!value.deleted) {
+      print_value(terminal, value_of(value.content));
       return kDone;
     }
     deleted = true;
@@ -73,8 +73,9 @@ int print_values(const ApiClient& client, const Route& route, const std::string&
   if (!options.version.empty()) return print_version(command, options, values, terminal);
   if (options.json) return print_json(terminal, answer->json);
   Table table({"Written (UTC)", "Writer", "Value", "Version"});
-  for (const auto& one : values)
-    table.add({{second_of(time_of(one))}, past_writer(one), past_value(one), {printable(one.stamp.version)}});
+  for (const auto& value : values)
+    table.add(
+        {{second_of(time_of(value))}, past_writer(value), past_value(value), {printable(value.stamp.version)}});
   terminal.out(table.render(terminal));
   return kDone;
 }
@@ -82,13 +83,13 @@ int print_values(const ApiClient& client, const Route& route, const std::string&
 // Prints recent changes of all keys, the latest first.
 int print_changes(const ApiClient& client, const KvValuesOptions& options, Terminal& terminal) {
   const std::string ago = options.since.empty() ? "24h" : options.since;
-  if (!agent::parse_duration(ago))
+  if (!base::parse_duration(ago))
     return wrong_usage(terminal, "kv history", "\"" + ago + "\" is not a duration",
                        "write for example --since 12h");
   std::string since;
   std::vector<api::KvHistory> keys;
   for (std::optional<std::string> after = ""; after;) {
-    const auto answer = client.call(api::kListKvHistory, {agent::parse_duration(ago), options.prefix, *after});
+    const auto answer = client.call(api::kListKvHistory, {base::parse_duration(ago), options.prefix, *after});
     if (!answer) return report(terminal, "kv history", answer.error());
     if (since.empty()) since = answer->since;
     for (const auto& key : answer->keys) keys.push_back(key);

@@ -3,9 +3,10 @@
 #include <boost/json/value.hpp>
 #include <thread>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "cli/client/api_client.h"
 #include "cli/command.h"
+#include "cli/help/suggestions.h"
 #include "cli/leader/notes.h"
 #include "cli/options.h"
 #include "hearsay/leader.h"
@@ -26,8 +27,10 @@ struct LeaderOptions : ClientOptions {
   std::string take;
   bool resign = false;
   std::uint64_t epoch = 0;
-  std::string lasts;
+  std::string ttl;
   bool history = false;
+
+  bool waits() const { return wait || !other_than.empty(); }
 };
 
 void declare_leader(CLI::App& app, LeaderOptions& options) {
@@ -42,7 +45,7 @@ void declare_leader(CLI::App& app, LeaderOptions& options) {
   auto* take = app.add_option("--take", options.take,
                               "for scripts that elect by themselves: tell all members that this one leads")
                    ->type_name("ADDRESS");
-  app.add_option("--lasts", options.lasts, "it ends after this time unless taken again")
+  app.add_option("--ttl,--lasts", options.ttl, "it ends after this time unless taken again")
       ->type_name("TIME")
       ->needs(take);
   auto* resign =
@@ -60,13 +63,13 @@ void declare_leader(CLI::App& app, LeaderOptions& options) {
 
 // Says on standard error why voters do not vote: in the election of this name, or in all. Earlier versions of the
 // agent do not have the route.
-void print_troubles(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
+void print_warnings(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
   const auto answer = client.call(api::kListElections);
   if (!answer) return;
   for (const auto& election : answer->elections) {
     const std::string& name = election.name;
     if (!options.name.empty() && name != options.name) continue;
-    for (const auto& trouble : election.troubles) terminal.err(printable(name + ": " + trouble) + "\n");
+    for (const auto& warning : election.troubles) terminal.err(printable(name + ": " + warning) + "\n");
   }
 }
 
@@ -83,7 +86,7 @@ int list(const ApiClient& client, const LeaderOptions& options, Terminal& termin
                {printable(leader.latest.member)}});
   }
   terminal.out(table.render(terminal));
-  print_troubles(client, options, terminal);
+  print_warnings(client, options, terminal);
   return kDone;
 }
 
@@ -104,12 +107,12 @@ int print_history(const ApiClient& client, const LeaderOptions& options, Termina
 
 int announce(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
   api::LeaderClaim body{options.name, options.epoch, options.take};
-  if (!options.lasts.empty()) {
-    const auto lasts = agent::parse_duration(options.lasts);
-    if (!lasts || *lasts < std::chrono::milliseconds(1))
-      return wrong_usage(terminal, "leader", "\"" + options.lasts + "\" is not a valid duration",
-                         "write for example --lasts 10s");
-    body.lasts_ms = *lasts / std::chrono::milliseconds(1);
+  if (!options.ttl.empty()) {
+    const auto ttl = base::parse_duration(options.ttl);
+    if (!ttl || *ttl < std::chrono::milliseconds(1))
+      return wrong_usage(terminal, "leader", "\"" + options.ttl + "\" is not a valid duration",
+                         "write for example --ttl 10s");
+    body.lasts_ms = *ttl / std::chrono::milliseconds(1);
   }
   const auto end = [&](const auto& answer) {
     return !answer || options.json ? error_or_json(terminal, "leader", answer) : kDone;
@@ -129,6 +132,8 @@ int report_no_leader(Terminal& terminal, const LeaderOptions& options, const Out
     error.cause += "; the last one was " + last->latest.address + ", epoch " + std::to_string(last->latest.epoch) +
                    ": " + last->latest.state;
   }
+  if (!last && error.code == Errc::not_found && looks_like_subcommand(options.name))
+    error.cure = "this was read as the name of an election; plain `hearsay leader` lists all";
   const bool known = last || last.error().code == Errc::not_found;
   const int status = report(terminal, "leader", error);
   return known ? kUnmet : status;
@@ -147,42 +152,64 @@ Outcome<api::Leader> read_leader(const ApiClient& client, const std::string& nam
   }
 }
 
-int run_leader(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
-  if (options.history) return print_history(client, options, terminal);
-  if (options.name.empty()) {
-    if (!options.wait && options.other_than.empty() && options.epoch == 0) return list(client, options, terminal);
-    report(terminal, "leader", {Errc::invalid_argument, "no election is named", "write hearsay leader NAME ..."});
-    return kUsage;
-  }
-  if (!options.take.empty() || options.resign) return announce(client, options, terminal);
-  const auto timeout = agent::parse_duration(options.timeout);
-  if (!timeout || *timeout > std::chrono::hours(24 * 365))
-    return wrong_usage(terminal, "leader", "\"" + options.timeout + "\" is not a valid timeout",
-                       "write for example --timeout 30s");
-  const auto end = steady_clock::now() + *timeout;
-  for (bool was_refused = false;;) {
-    const auto answer = read_leader(client, options.name);
-    if (!answer && answer.error().code == Errc::refused && !std::exchange(was_refused, true) &&
-        (options.wait || !options.other_than.empty()))
+bool is_wanted_leader(const Outcome<api::Leader>& answer, const LeaderOptions& options) {
+  return answer && answer->leads && answer->latest.address != options.other_than;
+}
+
+// Asks until the wanted leader is there or the time is over, and returns the last answer. Errors do not end the
+// wait, because the agent may be starting.
+Outcome<api::Leader> await_leader(const ApiClient& client, const LeaderOptions& options, Duration timeout,
+                                  Terminal& terminal) {
+  const auto deadline = steady_clock::now() + timeout;
+  bool has_shown_refusal = false;
+  for (;;) {
+    auto answer = read_leader(client, options.name);
+    // A missing permission rarely fixes itself, so the user should not have to wait for the timeout to see it.
+    if (!answer && answer.error().code == Errc::refused && !has_shown_refusal) {
       terminal.err("waiting: " + printable(answer.error().cause) + "\n");
-    const bool found = answer && answer->leads && answer->latest.address != options.other_than;
-    if (found || !(options.wait || !options.other_than.empty()) || steady_clock::now() >= end) {
-      if (answer && options.json) print_json(terminal, answer->json);
-      if (answer || answer.error().code == Errc::not_found) {
-        print_troubles(client, options, terminal);
-        if (const std::string status = found ? "" : read_leader_status(client, options.name); !status.empty())
-          terminal.err(printable(options.name + ": " + status) + "\n");
-      }
-      if (!found) return report_no_leader(terminal, options, answer);
-      if (!options.json) terminal.out(printable(answer->latest.address) + "\n");
-      return kDone;
+      has_shown_refusal = true;
     }
+    if (is_wanted_leader(answer, options) || steady_clock::now() >= deadline) return answer;
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
 }
 
+// Scripts read the address from standard output, so all explanations go to standard error.
+int print_leader(const ApiClient& client, const LeaderOptions& options, const Outcome<api::Leader>& answer,
+                 Terminal& terminal) {
+  // After any other error, the requests for warnings and status would fail, too.
+  if (!answer && answer.error().code != Errc::not_found) return report_no_leader(terminal, options, answer);
+  if (answer && options.json) print_json(terminal, answer->json);
+  print_warnings(client, options, terminal);
+  if (is_wanted_leader(answer, options)) {
+    if (!options.json) terminal.out(printable(answer->latest.address) + "\n");
+    return kDone;
+  }
+  if (const std::string status = read_leader_status(client, options.name); !status.empty())
+    terminal.err(printable(options.name + ": " + status) + "\n");
+  return report_no_leader(terminal, options, answer);
+}
+
+int run_leader(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
+  if (options.history) return print_history(client, options, terminal);
+  if (options.name.empty()) {
+    if (!options.waits() && options.epoch == 0) return list(client, options, terminal);
+    return wrong_usage(terminal, "leader", "no election is named", "write hearsay leader NAME ...");
+  }
+  if (!options.take.empty() || options.resign) return announce(client, options, terminal);
+  const auto timeout = base::parse_duration(options.timeout);
+  if (!timeout || *timeout > std::chrono::hours(24 * 365))
+    return wrong_usage(terminal, "leader", "\"" + options.timeout + "\" is not a valid timeout",
+                       "write for example --timeout 30s");
+  const auto answer =
+      options.waits() ? await_leader(client, options, *timeout, terminal) : read_leader(client, options.name);
+  return print_leader(client, options, answer, terminal);
+}
+
 }  // namespace
 
-Command leader_command() { return {"leader", "Show who leads, and where", &declare_leader, &run_leader}; }
+Command leader_command() {
+  return {"leader", "Show the leader of an election, or announce one", &declare_leader, &run_leader};
+}
 
 }  // namespace hearsay::cli

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <tuple>
 
-#include "agent/text.h"
+#include "base/words.h"
 #include "http/message.h"
 
 namespace hearsay::cli {
@@ -27,7 +27,7 @@ Result<std::vector<LeaderNote>> read_leader_history(const ApiClient& client, con
     const std::string& key = entry.key;
     const std::size_t end = key.find('/', kNotesFolder.size());
     if (end == std::string::npos || key.compare(end, kHistoryFolder.size(), kHistoryFolder) != 0) continue;
-    if (const auto epoch = agent::to_number<std::uint64_t>(key.substr(end + kHistoryFolder.size())))
+    if (const auto epoch = base::to_number<std::uint64_t>(key.substr(end + kHistoryFolder.size())))
       notes.push_back(
           {key.substr(kNotesFolder.size(), end - kNotesFolder.size()), *epoch, entry.content.value.value_or("")});
   }

@@ -1,6 +1,5 @@
 // `hearsay join`: makes an agent join a cluster.
 #include <CLI/CLI.hpp>
-#include <algorithm>
 
 #include "api/bytes.h"
 #include "cli/client/api_client.h"
@@ -53,11 +52,8 @@ int run_join(const ApiClient& client, const JoinOptions& options, Terminal& term
   const auto answer = client.call(api::kJoin, {names}, kLong);
   if (!answer) {
     Error error = answer.error();
-    // The message must name the peer, whatever the node's text is.
-    const bool named = std::any_of(options.peers.begin(), options.peers.end(), [&](const std::string& peer) {
-      return error.cause.find(peer) != std::string::npos;
-    });
-    if (!named && error.code != Errc::invalid_argument)
+    // Not every error of the agent names the peers.
+    if (error.code != Errc::invalid_argument)
       error.cause = "could not join " + listed(options.peers) + ": " + error.cause;
     return report(terminal, "join", error);
   }

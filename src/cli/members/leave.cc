@@ -3,10 +3,11 @@
 #include <thread>
 
 #include "agent/checks/local_services.h"
+#include "base/duration_text.h"
 #include "cli/client/api_client.h"
 #include "cli/command.h"
-#include "console/progress.h"
 #include "cli/options.h"
+#include "console/progress.h"
 #include "http/json.h"
 
 namespace hearsay::cli {
@@ -34,7 +35,7 @@ void wait_for(Duration patience, Terminal& terminal) {
 }
 
 int run_leave(const ApiClient& client, const LeaveOptions& options, Terminal& terminal) {
-  const auto drain = agent::parse_duration(options.drain);
+  const auto drain = base::parse_duration(options.drain);
   if (!drain || *drain < Duration{} || *drain > std::chrono::hours(24))
     return wrong_usage(terminal, "leave", "\"" + options.drain + "\" is not a valid drain time",
                        "write for example --drain 30s");

@@ -94,8 +94,8 @@ std::optional<Error> fetch_states(const ApiClient& client, const MembersOptions&
   }
   std::erase_if(members, [&](const api::Member& member) {
     const Tags& said = states[member.name];
-    return !std::ranges::all_of(wanted, [&](const auto& one) {
-      return said.contains(one.first) && base::matches(one.second, said.at(one.first));
+    return !std::ranges::all_of(wanted, [&](const auto& tag) {
+      return said.contains(tag.first) && base::matches(tag.second, said.at(tag.first));
     });
   });
   return std::nullopt;
@@ -103,9 +103,9 @@ std::optional<Error> fetch_states(const ApiClient& client, const MembersOptions&
 
 std::string differences_text(const api::View& view) {
   std::string out = view.more ? "\nit knows more members than fit its answer\n" : "\n";
-  for (const auto& one : view.differences) {
-    out += printable(one.member) + " is " + printable(one.there.value_or("unknown")) + " there, and " +
-           printable(one.here.value_or("unknown")) + " here\n";
+  for (const auto& difference : view.differences) {
+    out += printable(difference.member) + " is " + printable(difference.there.value_or("unknown")) +
+           " there, and " + printable(difference.here.value_or("unknown")) + " here\n";
   }
   return view.differences.empty() ? out + "this agent sees the same\n" : out;
 }
@@ -116,9 +116,9 @@ int print_member_list(const ApiClient& client, const MembersOptions& options, st
   std::ranges::sort(members, {}, &api::Member::name);
   Published states;
   const bool had_members = !members.empty();
-  if (const auto fault = fetch_states(client, options, members, states)) {
-    report(terminal, "members", *fault);
-    return fault->code == Errc::invalid_argument ? kUsage : kFailed;
+  if (const auto error = fetch_states(client, options, members, states)) {
+    report(terminal, "members", *error);
+    return error->code == Errc::invalid_argument ? kUsage : kFailed;
   }
   if (members.empty() && had_members)
     terminal.err("no member has published such values; in --where, only * and ? stand for other text\n");

@@ -4,6 +4,7 @@
 #include <boost/json/value.hpp>
 #include <thread>
 
+#include "base/duration_text.h"
 #include "cli/client/api_client.h"
 #include "cli/command.h"
 #include "cli/options.h"
@@ -57,7 +58,7 @@ std::string unmet_condition(const ApiClient& client, std::uint64_t wanted, Durat
 
 int run_wait(const ApiClient& client, const WaitOptions& options, Terminal& terminal) {
   const std::string& patience = options.timeout;
-  const auto timeout = agent::parse_duration(patience);
+  const auto timeout = base::parse_duration(patience);
   if (!timeout || *timeout <= Duration{} || *timeout > std::chrono::hours(24))
     return wrong_usage(terminal, "wait", "\"" + patience + "\" is not a valid timeout",
                        "write for example --timeout 30s");

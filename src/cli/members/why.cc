@@ -2,6 +2,7 @@
 // evidence, oldest first.
 #include <CLI/CLI.hpp>
 
+#include "base/duration_text.h"
 #include "cli/client/api_client.h"
 #include "cli/command.h"
 #include "cli/leader/notes.h"
@@ -20,10 +21,7 @@ void declare_why(CLI::App& app, WhyOptions& options) {
   app.add_option("NAME", options.member, "the member to explain")->required()->type_name("");
 }
 
-std::string seconds_text(std::int64_t ms) {
-  const std::string tenths = std::to_string(ms % 1000 / 100);
-  return std::to_string(ms / 1000) + "." + tenths + " s";
-}
+std::string seconds_text(std::int64_t ms) { return base::decimal_seconds(std::chrono::milliseconds(ms), 1) + " s"; }
 
 // Shorter times are left out, because "0.0 s" says nothing.
 constexpr std::int64_t kMomentMs = 100;

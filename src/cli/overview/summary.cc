@@ -2,6 +2,7 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/client/api_client.h"
+#include "cli/client/incomplete.h"
 #include "cli/command.h"
 #include "cli/options.h"
 #include "cli/overview/text.h"
@@ -11,6 +12,7 @@ namespace {
 
 int run_summary(const ApiClient& client, const ClientOptions& options, Terminal& terminal) {
   const auto answer = client.call(api::kGetSummary, {.wait = true});
+  if (answer) warn_if_alone(client, terminal);
   if (!answer || options.json) return error_or_json(terminal, "summary", answer);
   terminal.out(sentence_text(*answer, terminal));
   for (const auto& part : answer->parts) {

@@ -4,11 +4,13 @@
 #include <set>
 #include <utility>
 
-#include "agent/text.h"
 #include "base/ascii.h"
+#include "base/duration_text.h"
 #include "base/listed.h"
-#include "console/interrupts.h"
+#include "cli/client/incomplete.h"
+#include "cli/rollout/progress.h"
 #include "cli/rollout/summary.h"
+#include "console/interrupts.h"
 
 namespace hearsay::cli {
 namespace {
@@ -72,8 +74,10 @@ class FollowedRollout {
     error_ = std::move(error);
   }
   void tell(const std::string& line, const std::string& remarks = "") {
-    if (line != told_) print_(printable(line) + "\n" + remarks);
-    told_ = line;
+    RolloutProgress progress{line, {}};
+    for (const api::RolloutMember& member : last_.members) progress.states[member.name] = member.state;
+    if (!is_same_progress(told_, progress)) print_(printable(line) + "\n" + remarks);
+    told_ = std::move(progress);
   }
 
   Result<void> read_state(const ApiClient& client) {
@@ -152,7 +156,7 @@ class FollowedRollout {
   Print print_;
   std::optional<std::string> version_;
   api::Rollout last_;
-  std::string told_;
+  RolloutProgress told_;
   bool has_ended_ = false;
   Answer answer_ = Answer::state;
   std::optional<Error> error_;
@@ -190,7 +194,7 @@ bool is_wait_for_applied(const std::optional<std::string>& wait) {
 
 Result<RolloutWait> RolloutWait::of_keys(const ApiClient& client, const std::vector<std::string>& keys,
                                          const std::optional<std::string>& timeout) {
-  RolloutWait wait{{}, timeout ? agent::parse_duration(*timeout) : std::nullopt, keys};
+  RolloutWait wait{{}, timeout ? base::parse_duration(*timeout) : std::nullopt, keys};
   if (timeout && wait.timeout.value_or(Duration{}) <= Duration{})
     return fail(Errc::invalid_argument, "\"" + *timeout + "\" is not a valid timeout",
                 "write for example --timeout 30m");
@@ -207,6 +211,7 @@ Result<RolloutWait> RolloutWait::of_keys(const ApiClient& client, const std::vec
 }
 
 int RolloutWait::follow(const ApiClient& client, std::string_view command, bool json, Terminal& terminal) const {
+  warn_if_alone(client, terminal);
   if (!unstaged_keys.empty())
     terminal.err("note: no rollout is known for these keys, so they are not waited for: " +
                  printable(base::listed(unstaged_keys)) + "\n");

@@ -5,7 +5,6 @@
 #include "cli/kv/copy.h"
 #include "cli/rollout/follow.h"
 #include "cli/rollout/summary.h"
-#include "cli/snapshot/plan.h"
 #include "cli/snapshot/rollouts.h"
 #include "hearsay/files.h"
 #include "services/rollout/records.h"
@@ -52,14 +51,14 @@ void declare_rollout_skip(CLI::App& app, RolloutOptions& options) {
 
 Result<api::Rollout> find_rollout(const ApiClient& client, std::string prefix) {
   if (!prefix.ends_with('/')) prefix += '/';
-  Error fault{Errc::not_found, "no member applies " + prefix + " in stages",
+  Error error{Errc::not_found, "no member applies " + prefix + " in stages",
               "`hearsay rollout status` lists the prefixes"};
   for (const std::string& name : {prefix, std::string(kFileKeyPrefix) + prefix}) {
     const auto all = client.call(api::kListRollouts, {name});
-    if (!all && name == prefix) fault = all.error();
+    if (!all && name == prefix) error = all.error();
     if (all && !all->rollouts.empty() && all->rollouts[0].now.prefix == name) return all->rollouts[0];
   }
-  return Failure(fault);
+  return Failure(error);
 }
 
 Cell rollout_state(const std::string& state) {
@@ -69,22 +68,22 @@ Cell rollout_state(const std::string& state) {
 
 int print_rollout(const api::Rollout& rollout, Terminal& terminal) {
   Table members({"Stage", "Member", "State", "Has", "Note"});
-  for (const api::RolloutMember& one : rollout.members) {
-    const std::string has = one.version.empty()                               ? "-"
-                            : one.version == services::rollout::kLocalVersion ? "its earlier files"
-                            : one.version == rollout.now.version              ? "this version"
-                            : one.version == rollout.good                     ? "the one before"
-                                                                              : printable(one.version);
-    members.add({{one.stage == 0 ? "-" : std::to_string(one.stage)},
-                 {printable(one.name)},
-                 rollout_state(one.state),
+  for (const api::RolloutMember& member : rollout.members) {
+    const std::string has = member.version.empty()                               ? "-"
+                            : member.version == services::rollout::kLocalVersion ? "its earlier files"
+                            : member.version == rollout.now.version              ? "this version"
+                            : member.version == rollout.good                     ? "the one before"
+                                                                                 : printable(member.version);
+    members.add({{member.stage == 0 ? "-" : std::to_string(member.stage)},
+                 {printable(member.name)},
+                 rollout_state(member.state),
                  {has},
-                 {printable(one.note)}});
+                 {printable(member.note)}});
   }
   Table history({"Began (UTC)", "Version", "State", "Reason"});
-  for (const api::PastRollout& one : rollout.history)
+  for (const api::PastRollout& past : rollout.history)
     history.add(
-        {{second_of(one.began)}, {printable(one.version)}, rollout_state(one.state), {printable(one.reason)}});
+        {{second_of(past.began)}, {printable(past.version)}, rollout_state(past.state), {printable(past.reason)}});
   terminal.out(printable(rollout.now.prefix + "  version " + or_dash(rollout.now.version)) + "\n" +
                printable(rollout.line) + "\n" + rollout_remarks(rollout) + "\n" + members.render(terminal));
   if (!rollout.history.empty()) terminal.out("\n" + history.render(terminal));
@@ -108,9 +107,9 @@ int run_rollout(const std::string& verb, const ApiClient& client, const RolloutO
   auto wait = RolloutWait::of_keys(client, {prefix}, options.timeout);
   if (!wait) return report(terminal, command, wait.error());
   wait->prefixes = {prefix};
-  if (verb != "status" && rollout->now.reason == kRestoredInPart)
+  if (verb != "status" && rollout->restored_in_part)
     return report(terminal, command,
-                  {Errc::wrong_state, kRestoredInPart,
+                  {Errc::wrong_state, rollout->now.reason,
                    "or deploy a whole version, and then delete the key " + restoring_mark(prefix).key});
   if (verb != "status") {
     const auto given =
@@ -141,11 +140,11 @@ int run_rollout_status(const ApiClient& client, const RolloutOptions& options, T
   const auto all = client.call(api::kListRollouts);
   if (!all || options.json) return error_or_json(terminal, "rollout status", all);
   Table table({"Prefix", "Members", "Version", "State"});
-  for (const api::Rollout& one : all->rollouts)
-    table.add({{printable(one.now.prefix)},
-               {members_text(one)},
-               {or_dash(printable(one.now.version))},
-               {printable(one.line)}});
+  for (const api::Rollout& rollout : all->rollouts)
+    table.add({{printable(rollout.now.prefix)},
+               {members_text(rollout)},
+               {or_dash(printable(rollout.now.version))},
+               {printable(rollout.line)}});
   terminal.out(all->rollouts.empty() ? "No member runs `kv sync` or `file sync` with --stages.\n"
                                      : table.render(terminal));
   return kDone;
@@ -171,7 +170,7 @@ Command rollout_resume_command() {
           &run_rollout_resume};
 }
 Command rollout_abort_command() {
-  return {"rollout abort", "Take the present version back", &declare_rollout, &run_rollout_abort};
+  return {"rollout abort", "Stop a rollout, and roll its version back", &declare_rollout, &run_rollout_abort};
 }
 Command rollout_skip_command() {
   return {"rollout skip", "Continue without a member", &declare_rollout_skip, &run_rollout_skip};

@@ -3,7 +3,6 @@
 #include "base/listed.h"
 #include "cli/client/api_client.h"
 #include "cli/command.h"
-#include "cli/snapshot/plan.h"
 #include "hearsay/files.h"
 
 namespace hearsay::cli {
@@ -149,7 +148,7 @@ std::string rollout_remarks(const api::Rollout& rollout) {
     text += std::string(is_taken_back(rollout) ? "if the version is not the cause, " : "") +
             (awaited.size() == 1 ? "to continue without it" : "to continue without them, for each") +
             ": hearsay rollout skip " + prefix + " " + printable(awaited[0]) + "\n";
-  if (is_taken_back(rollout) && rollout.now.reason != kRestoredInPart)
+  if (is_taken_back(rollout) && !rollout.restored_in_part)
     text += "write a better version, or try this one again: hearsay rollout resume " + prefix + "\n";
   if (is_taken_back(rollout) && !rollout.good.empty() && prefix.starts_with(kFileKeyPrefix))
     text += "to return to the last good file: hearsay file rollback NAME\n";

@@ -76,7 +76,7 @@ TEST(ServiceBody, mistakes_in_a_file_are_refused_and_keys_of_consul_are_ignored)
   EXPECT_THAT(read_service_file(twice).value().warnings, testing::ElementsAre(HasSubstr("two services")));
   const std::string check = R"( check { id = "c", ttl = "5s" } })";
   EXPECT_THAT(in_file("service { name = \"a\"" + check + "service { name = \"b\"" + check),
-              HasSubstr("two checks"));
+              HasSubstr(R"("id":"c:a")"));
   EXPECT_EQ(in_file(R"({"name":"web","token":"x"})"), R"({"name":"web","id":"web"})");
 }
 
@@ -95,9 +95,13 @@ TEST(ServiceBody, short_times_of_a_file_are_raised_with_a_warning) {
   EXPECT_THAT(read->warnings, testing::ElementsAre(HasSubstr("raised from 500ms")));
 }
 
+TEST(ServiceBody, a_repeated_key_gets_a_warning) {
+  const auto read = read_service_file(R"({"service":{"name":"a"},"service":{"name":"b"}})");
+  EXPECT_THAT(read.value().warnings, testing::ElementsAre(HasSubstr("write a list")));
+}
+
 TEST(ServiceBody, a_file_that_cannot_be_read_says_what_to_do) {
   const auto cure = [](std::string_view text) { return read_service_file(text).error().cure; };
-  EXPECT_THAT(cure(R"({"service":{"name":"a"},"service":{"name":"b"}})"), HasSubstr("write a list"));
   EXPECT_THAT(cure(std::string_view("\xff\xfe{\0}\0", 6)), HasSubstr("UTF-8"));
   EXPECT_THAT(cure("{\"name\": \"b\xfcro\"}"), HasSubstr("UTF-8"));
   EXPECT_EQ(cure("{,}"), "");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/checks/saved_services.h"
 #include "agent/config/service_files.h"
 
 namespace hearsay::cli {
@@ -24,6 +25,10 @@ Result<Registrations> as_registrations(const Result<agent::ServiceFiles>& files)
                       "\": commands come only from the configuration, so that nobody can run programs here over "
                       "the network",
                   "let the agent read the file, with the setting service_files");
+    }
+    for (const agent::CheckDefinition& check : service.checks) {
+      if (agent::is_placeholder(check))
+        return fail(Errc::invalid_argument, "service \"" + service.instance.id + "\": " + check.notes);
     }
     if (auto error = fault_of(service.instance)) return Failure(*std::move(error));
     registrations.bodies.push_back(agent::definition_view(service));

@@ -76,8 +76,8 @@ void print_registered(const api::LocalInstance& instance, Terminal& terminal) {
   for (const auto& check : instance.checks) {
     if (check.kind == "ttl")
       terminal.out("report its health with: hearsay service report " + printable(check.id) + " passing\n");
-    const bool is_probe =
-        check.kind == "http" || check.kind == "tcp" || check.kind == "grpc" || check.kind == "h2ping";
+    const bool is_probe = check.kind == "http" || check.kind == "tcp" || check.kind == "udp" ||
+                          check.kind == "grpc" || check.kind == "h2ping";
     if (is_probe && !check.checked)
       terminal.out("the first result of the check " + printable(check.id) + " is still pending\n");
   }
@@ -171,7 +171,8 @@ int run_service_report(const ApiClient& client, const ServiceOptions& options, T
 
 void declare_service_list(CLI::App& app, ServiceOptions& options) {
   add_client_options(app, options);
-  app.add_option("--member", options.member, "of this member (default: that of the agent)")->type_name("NAME");
+  app.add_option("--member,--node", options.member, "of this member (default: that of the agent)")
+      ->type_name("NAME");
 }
 
 // The first line, shortened.

@@ -2,10 +2,12 @@
 #include <CLI/CLI.hpp>
 #include <set>
 
+#include "agent/checks/consul_names.h"
 #include "cli/client/api_client.h"
 #include "cli/client/follow.h"
 #include "cli/client/incomplete.h"
 #include "cli/command.h"
+#include "cli/help/suggestions.h"
 #include "cli/options.h"
 #include "cli/service/text.h"
 #include "http/message.h"
@@ -28,13 +30,13 @@ void declare_services(CLI::App& app, ServicesOptions& options) {
   app.add_flag("--passing", options.passing, "only instances whose checks all pass");
   repeatable(app.add_option("--tag", options.tags, "only instances with this tag; repeatable"), "TAG");
   app.add_option("--near", options.near, "the nearest to this member first; self: to the agent that is asked")
-      ->type_name("NODE");
+      ->type_name("MEMBER");
   app.add_flag("--watch", options.watch, "show the current entries, and each change, until Ctrl-C");
   app.footer("Exit status: 0 there are such instances, 1 failed, 2 wrong usage, 3 there are none.");
 }
 
 api::ServiceQuery service_query(const ServicesOptions& options) {
-  return {options.name, {options.passing, options.tags, options.watch}, options.near};
+  return {agent::catalogue_name_of(options.name), {options.passing, options.tags, options.watch}, options.near};
 }
 
 // What keeps an instance from passing: "service:web", "its member".
@@ -118,6 +120,11 @@ int list_found(const ApiClient& client, const ServicesOptions& options, Terminal
       terminal.err(hint);
   }
   if (!instances.empty()) return kDone;
+  if (looks_like_subcommand(options.name)) {
+    terminal.err("note: \"" + options.name +
+                 "\" was read as the name of a service. Plain `hearsay services` lists those of the cluster; "
+                 "`hearsay service list`, `register` and `deregister` manage those of this agent.\n");
+  }
   return was_incomplete() ? kFailed : kUnmet;  // such an agent cannot say that there is none
 }
 

@@ -1,4 +1,4 @@
-// `hearsay sim cluster`: makes a plan from the options. experiments/cluster_report prints the result.
+// `hearsay sim cluster`: makes a plan from the options. experiments/cluster/cluster_report prints the result.
 #include <sys/resource.h>
 
 #include <CLI/CLI.hpp>
@@ -6,16 +6,15 @@
 #include <chrono>
 #include <optional>
 
-#include "agent/text.h"
 #include "cli/command.h"
+#include "cli/options.h"
+#include "cli/sim/plan_options.h"
 #include "console/interrupts.h"
 #include "console/output_file.h"
 #include "console/progress.h"
-#include "cli/options.h"
-#include "cli/sim/plan_options.h"
 #include "experiments/cluster/cluster_report.h"
-#include "experiments/plan/plan_file.h"
 #include "experiments/cluster/playback.h"
+#include "experiments/plan/plan_file.h"
 #include "http/json.h"
 #include "sim/cluster/cluster.h"
 
@@ -49,7 +48,7 @@ void declare_sim_cluster(CLI::App& app, ClusterOptions& options) {
   app.footer("Exit status: 0 done, 1 failed, 2 wrong usage, 3 a limit of the plan's [expect] does not hold.");
 }
 
-int complain(const Error& error, Terminal& terminal) {
+int print_error(const Error& error, Terminal& terminal) {
   terminal.err("hearsay sim cluster: " + printable(error.cause) + "\n  " + printable(error.cure) + "\n");
   return kFailed;
 }
@@ -57,9 +56,9 @@ int complain(const Error& error, Terminal& terminal) {
 int run_sim_cluster(const ClusterOptions& options, Terminal& terminal) {
   const auto loaded = experiments::load_plan(options.plan);
   const sim::ClusterPlan& plan = loaded.plan;
-  if (!loaded.faults.empty()) {
-    for (const auto& fault : loaded.faults)
-      terminal.err("hearsay sim cluster: " + printable(describe(fault)) + "\n");
+  if (!loaded.errors.empty()) {
+    for (const auto& error : loaded.errors)
+      terminal.err("hearsay sim cluster: " + printable(describe(error)) + "\n");
     return kUsage;
   }
   // Creates the files first, so that errors come before the work.
@@ -67,17 +66,17 @@ int run_sim_cluster(const ClusterOptions& options, Terminal& terminal) {
   const auto apart = console::check_apart(
       {{"the plan", options.plan.file.value_or("")}, {"--config", options.plan.agent_file.value_or("")}},
       {{"--report", options.report_file}, {"--playback", options.playback_file}, {"--csv", options.csv_file}});
-  if (!apart) return complain(apart.error(), terminal), kUsage;
+  if (!apart) return print_error(apart.error(), terminal), kUsage;
   std::optional<experiments::Playback> playback;
   if (!options.playback_file.empty()) {
     if (const auto has_page = experiments::Playback::check_page(); !has_page)
-      return complain(has_page.error(), terminal);
+      return print_error(has_page.error(), terminal);
     playback.emplace(plan);
   }
   for (const auto& path : {options.report_file, options.playback_file, options.csv_file}) {
     if (path.empty()) continue;
     auto file = console::OutputFile::create(path);
-    if (!file) return complain(file.error(), terminal);
+    if (!file) return print_error(file.error(), terminal);
     files.push_back(std::move(*file));
   }
   experiments::ClusterRun run;
@@ -108,7 +107,7 @@ int run_sim_cluster(const ClusterOptions& options, Terminal& terminal) {
                              : playback && file.path() == options.playback_file
                                  ? playback->html(run)
                                  : experiments::traffic_csv(run.report);
-    if (const auto done = file.commit(text); !done) return complain(done.error(), terminal);
+    if (const auto done = file.commit(text); !done) return print_error(done.error(), terminal);
   }
   if (options.csv) {
     terminal.out(experiments::cluster_csv(run));
@@ -119,9 +118,9 @@ int run_sim_cluster(const ClusterOptions& options, Terminal& terminal) {
   }
   if (run.report.interrupted) return kFailed;
   if (!run.report.violations.empty()) {
-    return complain({Errc::defunct, "an invariant was broken: " + run.report.violations.front(),
-                     "please report it with the command, which repeats it"},
-                    terminal);
+    return print_error({Errc::defunct, "an invariant was broken: " + run.report.violations.front(),
+                        "please report it with the command, which repeats it"},
+                       terminal);
   }
   for (const experiments::Verdict& verdict : run.verdicts) {
     if (!verdict.met) terminal.err("hearsay sim cluster: " + printable(describe(verdict)) + "\n");

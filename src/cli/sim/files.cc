@@ -2,7 +2,6 @@
 #include <CLI/CLI.hpp>
 #include <boost/json/value.hpp>
 
-#include "agent/text.h"
 #include "base/size_text.h"
 #include "cli/client/api_client.h"
 #include "console/interrupts.h"

@@ -42,6 +42,7 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
   add_switch("--identities", "cluster.identities",
              "the nodes adopt identities once all have joined; implies --data-dirs");
   add_key("--voters", "cluster.voters", "N", "the first N nodes elect a leader: 1, or 3 to 9; implies --data-dirs");
+  add_key("--ephemeral", "cluster.ephemeral", "N", "the last N nodes are ephemeral; implies --data-dirs");
   add_key("--services", "cluster.services", "N",
           "the first N nodes offer an instance of a service; implies --data-dirs");
   const auto add_fault = [&](const char* flag, const char* what, const char* type, const char* help) {

@@ -9,7 +9,7 @@ class App;
 
 namespace hearsay::cli {
 
-// Adds FILE, --config, and the flags that set a key of a plan (experiments/plan_file).
+// Adds FILE, --config, and the flags that set a key of a plan (experiments/plan/plan_file).
 void add_plan_options(CLI::App& app, experiments::PlanSource& plan);
 
 }  // namespace hearsay::cli

@@ -2,10 +2,10 @@
 #include <CLI/CLI.hpp>
 #include <string>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "cli/command.h"
-#include "console/progress.h"
 #include "cli/options.h"
+#include "console/progress.h"
 #include "experiments/relay/report.h"
 #include "experiments/relay/study.h"
 #include "http/json.h"
@@ -19,7 +19,7 @@ struct SimRelayOptions : OutputOptions {
 
 void add_relay_time(CLI::App& app, const char* flag, Duration& value, const char* help) {
   const auto take = [&value, flag](const std::string& text) {
-    const auto parsed = agent::parse_duration(text);
+    const auto parsed = base::parse_duration(text);
     if (!parsed)
       throw CLI::ValidationError(flag, "\"" + text + "\" is not a duration; write for example 50ms or 2s");
     value = *parsed;
@@ -46,9 +46,9 @@ void declare_sim_relay(CLI::App& app, SimRelayOptions& options) {
 }
 
 int run_sim_relay(const SimRelayOptions& options, Terminal& terminal) {
-  const auto faults = validate(options.study);
-  for (const auto& fault : faults) terminal.err("hearsay sim relay: " + fault.cause + "\n  " + fault.cure + "\n");
-  if (!faults.empty()) return kUsage;
+  const auto errors = validate(options.study);
+  for (const auto& error : errors) terminal.err("hearsay sim relay: " + error.cause + "\n  " + error.cure + "\n");
+  if (!errors.empty()) return kUsage;
   const auto rows = [&] {
     console::Progress progress(terminal);
     return conduct(options.study, [&progress](double share) { progress.show("trials", share); });

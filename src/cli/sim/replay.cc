@@ -5,11 +5,11 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "cli/command.h"
-#include "console/interrupts.h"
 #include "cli/options.h"
 #include "cli/sim/plan_options.h"
+#include "console/interrupts.h"
 #include "experiments/plan/plan_file.h"
 #include "http/json.h"
 #include "sim/cluster/cluster.h"
@@ -83,9 +83,9 @@ class Replay {
 
  private:
   bool shows(Duration at, bool joining) const { return joining ? options_.joining : at >= from_ && at <= to_; }
-  bool concerns(sim::Place one, sim::Place other) const {
+  bool concerns(sim::Place first, sim::Place second) const {
     const auto& only = options_.nodes;
-    return only.empty() || std::ranges::count(only, one) > 0 || std::ranges::count(only, other) > 0;
+    return only.empty() || std::ranges::count(only, first) > 0 || std::ranges::count(only, second) > 0;
   }
   void line(Duration at, bool joining, const std::string& what) {
     if (!options_.match.empty() && what.find(options_.match) == std::string::npos) return;
@@ -111,7 +111,7 @@ class Replay {
 };
 
 int run_sim_replay(const ReplayOptions& options, Terminal& terminal) {
-  const auto complain = [&](const std::string& what) {
+  const auto print_error = [&](const std::string& what) {
     terminal.err("hearsay sim replay: " + printable(what) + "\n");
     return kUsage;
   };
@@ -125,28 +125,28 @@ int run_sim_replay(const ReplayOptions& options, Terminal& terminal) {
       if (!more && *word == "heartbeat") family = Family::heartbeat;
     }
     if (more) {
-      return complain(
+      return print_error(
           "--swarm-seed: the seed chooses the whole plan, but for its --family; leave out everything else that "
           "describes one");
     }
     plan = sim::swarm_plan(*options.swarm_seed, family);
   } else {
     auto loaded = experiments::load_plan(options.plan);
-    for (const auto& fault : loaded.faults) complain(describe(fault));
-    if (!loaded.faults.empty()) return kUsage;
+    for (const auto& error : loaded.errors) print_error(describe(error));
+    if (!loaded.errors.empty()) return kUsage;
     plan = std::move(loaded.plan);
   }
-  const auto from = agent::parse_duration(options.from);
+  const auto from = base::parse_duration(options.from);
   // The members may need further time to agree, and what goes wrong then belongs to the trace.
   const Duration end = plan.duration + plan.patience;
-  const auto to = options.to.empty() ? std::optional(end) : agent::parse_duration(options.to);
-  if (!from) return complain("--from \"" + options.from + "\": a time has a unit, such as 20s");
+  const auto to = options.to.empty() ? std::optional(end) : base::parse_duration(options.to);
+  if (!from) return print_error("--from \"" + options.from + "\": a time has a unit, such as 20s");
   if (!to || *to < *from)
-    return complain("--to \"" + options.to + "\": it is not a time after --from, such as 20s");
+    return print_error("--to \"" + options.to + "\": it is not a time after --from, such as 20s");
   for (const auto node : options.nodes) {
     if (node < sim::nodes_in_all(plan)) continue;
-    return complain("--node " + std::to_string(node) + ": with " + std::to_string(sim::nodes_in_all(plan)) +
-                    " nodes the last one is " + std::to_string(sim::nodes_in_all(plan) - 1));
+    return print_error("--node " + std::to_string(node) + ": with " + std::to_string(sim::nodes_in_all(plan)) +
+                       " nodes the last one is " + std::to_string(sim::nodes_in_all(plan) - 1));
   }
   Replay replay(options, terminal, *from, *to);
   const console::Interrupts interrupts;

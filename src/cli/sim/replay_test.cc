@@ -32,8 +32,8 @@ TEST(SimReplay, moments_nodes_and_texts_choose_lines) {
   EXPECT_THAT(late, Not(HasSubstr("crashes")));
   EXPECT_LT(lines_of(late), lines_of(all));
   EXPECT_GT(lines_of(late), 0u);
-  const auto one = replay(words + " --node 1").out;
-  EXPECT_THAT(one, AllOf(HasSubstr(" n1 failed n3"), Not(HasSubstr(" n2 failed n3"))));
+  const auto of_node = replay(words + " --node 1").out;
+  EXPECT_THAT(of_node, AllOf(HasSubstr(" n1 failed n3"), Not(HasSubstr(" n2 failed n3"))));
   const auto matched = lines_of(replay(words + " --match failed").out);
   EXPECT_GE(matched, 4u) << "each of the four";
   EXPECT_LT(matched, lines_of(all));

@@ -4,10 +4,10 @@
 #include <boost/json/value.hpp>
 
 #include "cli/command.h"
+#include "cli/options.h"
 #include "console/interrupts.h"
 #include "console/output_file.h"
 #include "console/progress.h"
-#include "cli/options.h"
 #include "experiments/spread/averaging.h"
 #include "experiments/spread/spread_compare.h"
 #include "experiments/spread/spread_report.h"
@@ -111,7 +111,7 @@ void declare_sim_spread(CLI::App& app, SpreadOptions& options) {
       ->needs(compare);
 }
 
-int complain(const Error& error, Terminal& terminal, int status) {
+int print_error(const Error& error, Terminal& terminal, int status) {
   terminal.err("hearsay sim spread: " + printable(error.cause) + "\n  " + printable(error.cure) + "\n");
   return status;
 }
@@ -169,17 +169,17 @@ int tabulate(const SpreadOptions& options, Terminal& terminal, Kept& kept) {
 int compare(const SpreadOptions& options, Terminal& terminal, Kept& kept) {
   const auto comparison = experiments::comparison_of(options.settings, options.degree, options.bytes);
   const auto& trials = options.settings.trials;
-  auto faults = validate(comparison);
+  auto errors = validate(comparison);
   if (trials && (*trials < 1 || *trials > 100'000)) {
-    faults.push_back({Errc::invalid_argument, "--trials is " + std::to_string(*trials), "give 1 to 100000"});
+    errors.push_back({Errc::invalid_argument, "--trials is " + std::to_string(*trials), "give 1 to 100000"});
   }
-  for (const auto& fault : faults) complain(fault, terminal, kUsage);
-  if (!faults.empty()) return kUsage;
+  for (const auto& error : errors) print_error(error, terminal, kUsage);
+  if (!errors.empty()) return kUsage;
   const auto found = watched("patterns", terminal, [&](const auto& on_progress) {
     return experiments::compare_patterns(comparison, trials, on_progress);
   });
   if (!found) {
-    return complain(
+    return print_error(
         {Errc::timed_out, "interrupted; half a comparison would compare nothing", "give fewer --trials"}, terminal,
         kFailed);
   }
@@ -197,9 +197,9 @@ int compare(const SpreadOptions& options, Terminal& terminal, Kept& kept) {
 int average(const SpreadOptions& options, Terminal& terminal, Kept& kept) {
   const Settings& settings = options.settings;
   if (settings.nodes > epidemic::kAveragedNodesMax) {
-    return complain({Errc::invalid_argument, "--nodes is " + std::to_string(settings.nodes),
-                     "averages are computed for up to 1000000 nodes"},
-                    terminal, kUsage);
+    return print_error({Errc::invalid_argument, "--nodes is " + std::to_string(settings.nodes),
+                        "averages are computed for up to 1000000 nodes"},
+                       terminal, kUsage);
   }
   const epidemic::Averaging averaging{settings.nodes, settings.fanout, settings.loss, options.average == "peak",
                                       settings.seed};
@@ -207,8 +207,8 @@ int average(const SpreadOptions& options, Terminal& terminal, Kept& kept) {
     return experiments::find_averaging(averaging, settings.trials, on_progress);
   });
   if (!found) {
-    return complain({Errc::timed_out, "interrupted; there is nothing yet", "give fewer --trials"}, terminal,
-                    kFailed);
+    return print_error({Errc::timed_out, "interrupted; there is nothing yet", "give fewer --trials"}, terminal,
+                       kFailed);
   }
   found->command = terminal.typed;
   kept.csv = experiments::averaging_csv(*found);
@@ -225,23 +225,23 @@ int average(const SpreadOptions& options, Terminal& terminal, Kept& kept) {
 
 int run_sim_spread(const SpreadOptions& options, Terminal& terminal) {
   if ((options.compare || options.table) && !options.report_file.empty()) {
-    return complain({Errc::invalid_argument, "--report is of one epidemic",
-                     "leave out " + std::string(options.compare ? "--compare" : "--table") + ", or take --csv"},
-                    terminal, kUsage);
+    return print_error({Errc::invalid_argument, "--report is of one epidemic",
+                        "leave out " + std::string(options.compare ? "--compare" : "--table") + ", or take --csv"},
+                       terminal, kUsage);
   }
   const auto apart = console::check_apart({}, {{"--report", options.report_file}, {"--csv", options.csv_file}});
-  if (!apart) return complain(apart.error(), terminal, kUsage);
+  if (!apart) return print_error(apart.error(), terminal, kUsage);
   if (!options.compare) {  // --compare has its own
-    const auto faults = validate(options.settings);
-    for (const auto& fault : faults) complain(fault, terminal, kUsage);
-    if (!faults.empty()) return kUsage;
+    const auto errors = validate(options.settings);
+    for (const auto& error : errors) print_error(error, terminal, kUsage);
+    if (!errors.empty()) return kUsage;
   }
   // Creates the files first, so that errors come before the work.
   std::vector<console::OutputFile> files;
   for (const auto& path : {options.report_file, options.csv_file}) {
     if (path.empty()) continue;
     auto file = console::OutputFile::create(path);
-    if (!file) return complain(file.error(), terminal, kFailed);
+    if (!file) return print_error(file.error(), terminal, kFailed);
     files.push_back(std::move(*file));
   }
   Kept kept;
@@ -253,7 +253,7 @@ int run_sim_spread(const SpreadOptions& options, Terminal& terminal) {
   for (auto& file : files) {
     const auto& text = file.path() == options.report_file ? kept.page : kept.csv;
     if (text.empty()) continue;
-    if (const auto done = file.commit(text); !done) return complain(done.error(), terminal, kFailed);
+    if (const auto done = file.commit(text); !done) return print_error(done.error(), terminal, kFailed);
   }
   return status;
 }

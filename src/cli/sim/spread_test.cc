@@ -55,7 +55,7 @@ TEST(SimSpread, where_there_is_no_chain_the_method_says_so) {
   EXPECT_LT(number(limited.at("payloads_per_node").at("mean")), number(limited.at("messages_per_node").at("mean")));
 }
 
-TEST(SimSpread, the_impossible_is_refused_with_all_its_faults) {
+TEST(SimSpread, the_impossible_is_refused_with_all_its_errors) {
   const auto said = spread("--nodes 1 --fanout 0 --loss 1 --copies 3");
   EXPECT_EQ(said.status, kUsage);
   EXPECT_THAT(said.err, AllOf(HasSubstr("--nodes is 1"), HasSubstr("--fanout is 0"), HasSubstr("--loss"),
@@ -124,7 +124,7 @@ TEST(SimSpread, a_line_of_names_stands_above_a_line_of_figures) {
   EXPECT_THAT(values, HasSubstr("100,2,push,sync,0,forever,1,exact,50,0,0,7.35"));
 }
 
-TEST(SimSpread, a_comparison_has_a_line_for_each_pattern_in_each_trouble) {
+TEST(SimSpread, a_comparison_has_a_line_for_each_pattern_under_each_fault) {
   const std::string words = "--compare --nodes 50 --fanout 2 --trials 10";
   const auto said = spread(words + " --format csv");
   ASSERT_EQ(said.status, kDone) << said.err;

@@ -1,19 +1,19 @@
 // `hearsay sim swarm`: runs many seeded clusters with random faults. If one breaks an invariant, prints it, and the
 // command that repeats it.
+#include <unistd.h>
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <atomic>
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
 #include <chrono>
 #include <mutex>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "cli/command.h"
-#include "console/interrupts.h"
 #include "cli/options.h"
-#include "experiments/plan/plan_words.h"
+#include "console/interrupts.h"
 #include "experiments/parallel/workers.h"
+#include "experiments/plan/plan_words.h"
 #include "http/json.h"
 #include "sim/swarm/swarm.h"
 
@@ -72,104 +72,130 @@ struct FailedSeed {
   std::vector<std::string> wrong;
 };
 
-int run_sim_swarm(const SwarmOptions& options, Terminal& terminal) {
-  if (options.all && (options.kv || options.zoned || options.family)) {
-    terminal.err(
-        "hearsay sim swarm: with --all each seed chooses for itself; leave out --family, --kv and --zoned\n");
-    return kUsage;
-  }
-  if (options.zoned && options.family == Family::heartbeat) {
-    terminal.err("hearsay sim swarm: the heartbeat family has no zones; leave out --zoned or --family\n");
-    return kUsage;
-  }
-  std::optional<Duration> budget;
-  if (!options.budget.empty()) {
-    budget = agent::parse_duration(options.budget);
-    if (!budget) {
-      terminal.err("hearsay sim swarm: --for \"" + printable(options.budget) +
-                   "\": a time has a unit, such as 60s or 10m\n");
-      return kUsage;
-    }
-  }
-  using Clock = std::chrono::steady_clock;
-  const auto began = Clock::now();
-  const auto elapsed = [&] { return Clock::now() - began; };
-  const std::uint64_t count = budget ? UINT64_MAX - options.first : options.seeds;
-
-  std::atomic<std::uint64_t> done{0};
-  std::atomic<std::uint64_t> apart{0};
-  std::mutex mutex;
+struct SwarmResult {
+  std::chrono::steady_clock::time_point began = std::chrono::steady_clock::now();
+  std::uint64_t done = 0;
+  std::uint64_t apart = 0;  // clusters that ended in parts without a contact to each other
   std::vector<FailedSeed> failures;
-  const auto work = [&](std::size_t number) {
-    auto [wrong, is_apart] = sim::judge(options.plan(options.first + number));
-    ++done;
-    if (is_apart) ++apart;
-    if (wrong.empty()) return;
-    const std::lock_guard lock(mutex);
-    failures.push_back({options.first + number, std::move(wrong)});
-  };
   bool interrupted = false;
-  {
-    const console::Interrupts interrupts;  // before the threads, so that they inherit the blocked signals
-    const bool terminal_there = ::isatty(STDERR_FILENO) != 0;
-    experiments::run_workers(count, options.jobs > 0 ? options.jobs : experiments::threads_here(), work,
-                             [&](double) {
-                               interrupted = interrupts.wait(0);
-                               if (terminal_there) {
-                                 const std::lock_guard lock(mutex);
-                                 terminal.err("\r" + std::to_string(done) + " seeds, " +
-                                              std::to_string(failures.size()) + " failed\x1b[K");
-                               }
-                               return !interrupted && !(budget && elapsed() >= *budget);
-                             });
-    if (terminal_there) terminal.err("\r\x1b[K");
-  }
-  std::ranges::sort(failures, {}, &FailedSeed::seed);
 
+  std::uint64_t passed() const { return done - failures.size(); }
+  auto elapsed() const { return std::chrono::steady_clock::now() - began; }
+};
+
+// Empty: the options are valid.
+std::string validate_swarm_options(const SwarmOptions& options) {
+  if (options.all && (options.kv || options.zoned || options.family))
+    return "with --all each seed chooses for itself; leave out --family, --kv and --zoned";
+  if (options.zoned && options.family == Family::heartbeat)
+    return "the heartbeat family has no zones; leave out --zoned or --family";
+  if (!options.budget.empty() && !base::parse_duration(options.budget))
+    return "--for \"" + printable(options.budget) + "\": a time has a unit, such as 60s or 10m";
+  return {};
+}
+
+// Runs seeds in parallel until all are done, the time is over, or the user interrupts.
+SwarmResult run_swarm_seeds(const SwarmOptions& options, Terminal& terminal) {
+  const auto budget = options.budget.empty() ? std::nullopt : base::parse_duration(options.budget);
+  const std::uint64_t count = budget ? UINT64_MAX - options.first : options.seeds;
+  const bool shows_progress = ::isatty(STDERR_FILENO) != 0;
+  const console::Interrupts interrupts;  // before the threads, so that they inherit the blocked signals
+  SwarmResult result;
+  std::mutex mutex;
+  const auto run_seed = [&](std::size_t number) {
+    auto [wrong, is_apart] = sim::judge(options.plan(options.first + number));
+    const std::lock_guard lock(mutex);
+    ++result.done;
+    if (is_apart) ++result.apart;
+    if (!wrong.empty()) result.failures.push_back({options.first + number, std::move(wrong)});
+  };
+  const auto should_continue = [&](double) {
+    const std::lock_guard lock(mutex);
+    result.interrupted = interrupts.wait(0);
+    if (shows_progress)
+      terminal.err("\r" + std::to_string(result.done) + " seeds, " + std::to_string(result.failures.size()) +
+                   " failed\x1b[K");
+    return !result.interrupted && !(budget && result.elapsed() >= *budget);
+  };
+  experiments::run_workers(count, options.jobs > 0 ? options.jobs : experiments::threads_here(), run_seed,
+                           should_continue);
+  if (shows_progress) terminal.err("\r\x1b[K");
+  // Threads finish in any order, but the report must be the same each time.
+  std::ranges::sort(result.failures, {}, &FailedSeed::seed);
+  return result;
+}
+
+// The commands that show a failure again.
+struct Reproduction {
+  std::string repeat;
+  std::string trace;
+};
+
+// `rank` is the place of the seed among those that failed.
+Reproduction make_reproduction(const SwarmOptions& options, std::uint64_t seed, std::size_t rank) {
+  // Each try is a whole simulation, so only the first failures are shrunk.
   constexpr std::size_t kShrunk = 3;
   constexpr std::size_t kTries = 200;
-  json::array list;
-  for (std::size_t i = 0; i < failures.size(); ++i) {
-    const FailedSeed& failure = failures[i];
-    const bool shrunk = options.shrink && i < kShrunk;
-    auto plan = options.plan(failure.seed);
-    if (shrunk) plan = sim::shrink(std::move(plan), kTries);
-    const std::string plan_text = experiments::plan_words(plan);
-    const std::string repeat = "hearsay sim cluster " + plan_text;
-    if (options.json) {
-      json::array wrong;
-      for (const auto& what : failure.wrong) wrong.emplace_back(what);
-      list.push_back(json::object{{"seed", failure.seed}, {"wrong", std::move(wrong)}, {"repeat", repeat}});
-      continue;
-    }
+  const bool shrinks = options.shrink && rank < kShrunk;
+  auto plan = options.plan(seed);
+  if (shrinks) plan = sim::shrink(std::move(plan), kTries);
+  const std::string plan_text = experiments::plan_words(plan);
+  // --swarm-seed is shorter, but it only knows the unchanged plans of the plain swarm.
+  const bool needs_plan = shrinks || options.all || options.kv || options.zoned;
+  const std::string seed_text =
+      "--swarm-seed " + std::to_string(seed) + (options.family == Family::heartbeat ? " --family heartbeat" : "");
+  return {"hearsay sim cluster " + plan_text, "hearsay sim replay " + (needs_plan ? plan_text : seed_text)};
+}
+
+void print_swarm_json(const SwarmOptions& options, const SwarmResult& result, Terminal& terminal) {
+  json::array failures;
+  for (const FailedSeed& failure : result.failures) {
+    json::array wrong;
+    for (const auto& what : failure.wrong) wrong.emplace_back(what);
+    const Reproduction commands = make_reproduction(options, failure.seed, failures.size());
+    failures.push_back(
+        json::object{{"seed", failure.seed}, {"wrong", std::move(wrong)}, {"repeat", commands.repeat}});
+  }
+  const json::object summary{{"first", options.first},
+                             {"seeds", result.done},
+                             {"passed", result.passed()},
+                             {"apart", result.apart},
+                             {"complete", !result.interrupted},
+                             {"failures", std::move(failures)},
+                             {"wall_s", std::chrono::duration<double>(result.elapsed()).count()}};
+  terminal.out(http::pretty(summary) + "\n");
+}
+
+void print_swarm_text(const SwarmOptions& options, const SwarmResult& result, Terminal& terminal) {
+  for (std::size_t rank = 0; rank < result.failures.size(); ++rank) {
+    const FailedSeed& failure = result.failures[rank];
+    const Reproduction commands = make_reproduction(options, failure.seed, rank);
     terminal.out(terminal.paint(Style::bad, "seed " + std::to_string(failure.seed)) + "\n");
     for (const auto& what : failure.wrong) terminal.out("  " + printable(what) + "\n");
-    terminal.out("  repeat: " + repeat + "\n");
-    const std::string seed = "--swarm-seed " + std::to_string(failure.seed) +
-                             (options.family == Family::heartbeat ? " --family heartbeat" : "");
-    terminal.out("  trace:  hearsay sim replay " +
-                 (shrunk || options.all || options.kv || options.zoned ? plan_text : seed) + "\n");
+    terminal.out("  repeat: " + commands.repeat + "\n  trace:  " + commands.trace + "\n");
   }
-  const std::uint64_t passed = done - failures.size();
+  if (result.interrupted) terminal.out(terminal.paint(Style::warn, "interrupted: this is partial") + "\n");
+  terminal.out(std::to_string(result.done) + " clusters from seed " + std::to_string(options.first) + ": " +
+               std::to_string(result.passed()) + " held every invariant and agreed in the end, " +
+               std::to_string(result.failures.size()) + " did not\n");
+  if (result.apart > 0)
+    terminal.out(std::to_string(result.apart) +
+                 " fell into parts without a contact to each other; each part agreed\n");
+}
+
+int run_sim_swarm(const SwarmOptions& options, Terminal& terminal) {
+  if (const std::string error = validate_swarm_options(options); !error.empty()) {
+    terminal.err("hearsay sim swarm: " + error + "\n");
+    return kUsage;
+  }
+  const SwarmResult result = run_swarm_seeds(options, terminal);
   if (options.json) {
-    terminal.out(http::pretty(json::object{{"first", options.first},
-                                           {"seeds", done.load()},
-                                           {"passed", passed},
-                                           {"apart", apart.load()},
-                                           {"complete", !interrupted},
-                                           {"failures", std::move(list)},
-                                           {"wall_s", std::chrono::duration<double>(elapsed()).count()}}) +
-                 "\n");
+    print_swarm_json(options, result, terminal);
   } else {
-    if (interrupted) terminal.out(terminal.paint(Style::warn, "interrupted: this is partial") + "\n");
-    terminal.out(std::to_string(done) + " clusters from seed " + std::to_string(options.first) + ": " +
-                 std::to_string(passed) + " held every invariant and agreed in the end, " +
-                 std::to_string(failures.size()) + " did not\n");
-    if (apart > 0) {
-      terminal.out(std::to_string(apart) + " fell into parts without a contact to each other; each part agreed\n");
-    }
+    print_swarm_text(options, result, terminal);
   }
-  return failures.empty() && !interrupted ? kDone : kFailed;
+  // An interrupted run has not checked what was asked for, so a script must not take it for a pass.
+  return result.failures.empty() && !result.interrupted ? kDone : kFailed;
 }
 
 }  // namespace

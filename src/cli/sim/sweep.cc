@@ -7,21 +7,21 @@
 #include <cmath>
 
 #include "cli/command.h"
+#include "cli/options.h"
+#include "cli/sim/plan_options.h"
 #include "console/interrupts.h"
 #include "console/output_file.h"
 #include "console/progress.h"
-#include "cli/options.h"
-#include "cli/sim/plan_options.h"
-#include "experiments/sweep/experiments.h"
+#include "experiments/parallel/workers.h"
 #include "experiments/plan/memory.h"
-#include "experiments/report/numbers.h"
 #include "experiments/plan/plan_file.h"
+#include "experiments/report/numbers.h"
+#include "experiments/sweep/experiments.h"
 #include "experiments/sweep/sweep_page.h"
 #include "experiments/sweep/sweep_results.h"
 #include "experiments/sweep/sweep_run.h"
 #include "experiments/sweep/sweep_summary.h"
 #include "experiments/sweep/sweep_table.h"
-#include "experiments/parallel/workers.h"
 
 namespace hearsay::cli {
 namespace {
@@ -70,7 +70,7 @@ constexpr unsigned kJobsMax = 1024;
 struct Prepared {
   experiments::Sweep sweep;
   unsigned jobs = 1;
-  std::vector<agent::Fault> faults;
+  std::vector<agent::ConfigError> errors;
 };
 
 // Sets the number of parallel runs: the requested one, or one per core if there is enough memory.
@@ -80,7 +80,7 @@ void choose_jobs(const SweepCommandOptions& options, Prepared& prepared) {
   const unsigned share = std::max(1u, cores / static_cast<unsigned>(place.here));
   prepared.jobs = options.jobs > 0 ? options.jobs : std::min(experiments::threads_here(), share);
   if (options.jobs > kJobsMax) {
-    prepared.faults.push_back({"--jobs", "", std::to_string(options.jobs) + " are too many", "give 1 to 1024"});
+    prepared.errors.push_back({"--jobs", "", std::to_string(options.jobs) + " are too many", "give 1 to 1024"});
     return;
   }
   const double each = prepared.sweep.experiment->run_bytes();
@@ -89,12 +89,12 @@ void choose_jobs(const SweepCommandOptions& options, Prepared& prepared) {
   const double free = *available / place.here;
   const double fitting = std::floor(free / each);
   if (fitting < 1) {
-    prepared.faults.push_back({"--nodes", "",
+    prepared.errors.push_back({"--nodes", "",
                                "a single run needs about " + experiments::gib_text(each) + " of memory, and " +
                                    experiments::gib_text(free) + " are free",
                                "try fewer nodes"});
   } else if (options.jobs > fitting) {
-    prepared.faults.push_back({"--jobs", "",
+    prepared.errors.push_back({"--jobs", "",
                                std::to_string(options.jobs) + " runs at once need about " +
                                    experiments::gib_text(each * options.jobs) + " of memory, and " +
                                    experiments::gib_text(free) + " are free",
@@ -111,22 +111,22 @@ Prepared prepare(const SweepCommandOptions& options) {
   if (options.plan.file) {
     auto file = experiments::read_plan_file(*options.plan.file);
     sweep_words.values = std::move(file.values);
-    prepared.faults = std::move(file.faults);
-    if (!prepared.faults.empty()) return prepared;
-    prepared.faults = experiments::take_sweep_table(sweep_words.values, options.plan.values, sweep_words);
+    prepared.errors = std::move(file.errors);
+    if (!prepared.errors.empty()) return prepared;
+    prepared.errors = experiments::take_sweep_table(sweep_words.values, options.plan.values, sweep_words);
   }
   sweep_words.values.insert(sweep_words.values.end(), options.plan.values.begin(), options.plan.values.end());
   auto loaded = experiments::make_sweep(sweep_words);
   prepared.sweep = std::move(loaded.sweep);
-  std::ranges::move(loaded.faults, std::back_inserter(prepared.faults));
+  std::ranges::move(loaded.errors, std::back_inserter(prepared.errors));
   const auto apart = console::check_apart(
       {{"the plan", options.plan.file.value_or("")}, {"--config", options.plan.agent_file.value_or("")}},
       {{"--out", options.out.value_or("")},
        {"--summary", options.summary.value_or("")},
        {"--report", options.report.value_or("")}});
   if (!apart)
-    prepared.faults.push_back({"--out, --summary, --report", "", apart.error().cause, apart.error().cure});
-  if (prepared.faults.empty()) choose_jobs(options, prepared);
+    prepared.errors.push_back({"--out, --summary, --report", "", apart.error().cause, apart.error().cure});
+  if (prepared.errors.empty()) choose_jobs(options, prepared);
   return prepared;
 }
 
@@ -163,44 +163,44 @@ class SweepCommand {
         terminal_(terminal) {}
 
   int run() {
-    bool fault = !prepared_.faults.empty();
-    for (const auto& one : prepared_.faults) complain(describe(one), "");
-    int status = fault ? kUsage : kDone;
+    bool has_error = !prepared_.errors.empty();
+    for (const auto& error : prepared_.errors) print_error(describe(error), "");
+    int status = has_error ? kUsage : kDone;
     // Creates the files first, so that errors come before the work.
     const auto create = [&](const std::optional<std::string>& path, std::optional<console::OutputFile>& file) {
-      if (!path || fault) return;
+      if (!path || has_error) return;
       auto created = console::OutputFile::create(*path);
       if (created) {
         file.emplace(std::move(*created));
         return;
       }
-      complain(created.error().cause, created.error().cure);
-      fault = true;
+      print_error(created.error().cause, created.error().cure);
+      has_error = true;
       status = kFailed;
     };
     create(options_.summary, summary_file_);
     create(options_.report, page_file_);
-    if (!fault && options_.out) {
+    if (!has_error && options_.out) {
       auto opened = file_.open(*options_.out, sweep_);
       if (opened) {
         rows_ = std::move(*opened);
       } else {
-        complain(opened.error().cause, opened.error().cure);
-        fault = true;
+        print_error(opened.error().cause, opened.error().cure);
+        has_error = true;
         status = opened.error().code == Errc::invalid_argument ? kUsage : kFailed;
       }
     }
     if (ranks_ != nullptr) {
-      if (const auto wrong = experiments::agree(*ranks_, sweep_, fault)) {
-        if (!fault) complain(wrong->cause, wrong->cure);
-        return fault ? status : kUsage;
+      if (const auto wrong = experiments::agree(*ranks_, sweep_, has_error)) {
+        if (!has_error) print_error(wrong->cause, wrong->cure);
+        return has_error ? status : kUsage;
       }
     }
-    return fault ? status : run_all();
+    return has_error ? status : run_all();
   }
 
  private:
-  void complain(const std::string& cause, const std::string& cure) {
+  void print_error(const std::string& cause, const std::string& cure) {
     terminal_.err("hearsay sim sweep: " + printable(cause) + "\n" +
                   (cure.empty() ? "" : "  " + printable(cure) + "\n"));
   }
@@ -236,7 +236,7 @@ class SweepCommand {
       terminal_.out(runs_text(rows_.size() - found) + " in " + experiments::fixed_text(seconds, 1) + " s" +
                     (found > 0 ? ", " + runs_text(found) + " from " + *options_.out : "") + "\n");
     }
-    if (error) complain(error->cause, error->cure);
+    if (error) print_error(error->cause, error->cure);
     if (!complete) say_partial();
     const bool broken = any_broken();
     return complete && !error && !broken ? judged() : kFailed;
@@ -249,8 +249,8 @@ class SweepCommand {
   bool any_broken() {
     const auto runs = runs_where(sweep_, rows_, "violations", [](double value) { return value > 0; });
     if (runs.empty()) return false;
-    complain("an invariant was broken at " + place_of(runs.front()),
-             "run it with `hearsay sim cluster`, and please report it");
+    print_error("an invariant was broken at " + place_of(runs.front()),
+                "run it with `hearsay sim cluster`, and please report it");
     return true;
   }
 
@@ -258,9 +258,9 @@ class SweepCommand {
   int judged() {
     const auto runs = runs_where(sweep_, rows_, experiments::kExpected, [](double value) { return value == 0; });
     if (runs.empty()) return kDone;
-    complain("the limits of the plan do not hold in " + experiments::grouped(runs.size()) + " of " +
-                 runs_text(sweep_.runs()) + "; first at " + place_of(runs.front()),
-             "");
+    print_error("the limits of the plan do not hold in " + experiments::grouped(runs.size()) + " of " +
+                    runs_text(sweep_.runs()) + "; first at " + place_of(runs.front()),
+                "");
     return kUnmet;
   }
 
@@ -320,7 +320,7 @@ int run_sim_sweep(const SweepCommandOptions& options, Terminal& terminal) {
   if (ranks && ranks->rank() > 0) {
     const console::Interrupts interrupts;
     experiments::serve(*ranks, prepared.sweep, prepared.jobs,
-                       prepared.faults.empty() ? "" : describe(prepared.faults.front()),
+                       prepared.errors.empty() ? "" : describe(prepared.errors.front()),
                        [&] { return interrupts.wait(0); });
   } else {
     status = SweepCommand(options, std::move(prepared), ranks.get(), terminal).run();

@@ -7,8 +7,8 @@
 #include <algorithm>
 
 #include "api/bytes.h"
-#include "console/progress.h"
 #include "cli/snapshot/lines.h"
+#include "console/progress.h"
 #include "hearsay/kv.h"
 #include "runtime/disk/file.h"
 
@@ -65,7 +65,7 @@ Result<void> SnapshotWriter::begin(const Snapshot& snapshot) {
 
 Result<void> SnapshotWriter::add(std::string_view bytes) {
   sha256_.add(as_bytes(bytes));
-  if (!disk::write_all(fd_, bytes)) return disk::io_fault("cannot write " + path_, errno, "file");
+  if (!disk::write_all(fd_, bytes)) return disk::io_error("cannot write " + path_, errno, "file");
   return {};
 }
 

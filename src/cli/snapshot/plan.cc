@@ -20,9 +20,9 @@ constexpr std::int64_t kShortestTtlMs = 1000;
 constexpr std::int64_t kExpiryDelayMsMax = 10'000;
 
 bool is_restored(const StoredKey& saved, const StoredKey& present) {
-  const auto is_same = [](const StoredValue& one, const StoredValue& other) {
-    return one.bytes == other.bytes &&
-           std::abs(one.ends_ms.value_or(0) - other.ends_ms.value_or(0)) <= kExpiryDelayMsMax;
+  const auto is_same = [](const StoredValue& first, const StoredValue& second) {
+    return first.bytes == second.bytes &&
+           std::abs(first.ends_ms.value_or(0) - second.ends_ms.value_or(0)) <= kExpiryDelayMsMax;
   };
   return saved.flags == present.flags && std::ranges::equal(saved.values, present.values, is_same);
 }
@@ -39,6 +39,10 @@ std::uint64_t signed_at(const StoredKey& key) {
   return read_signed(key.values.back().bytes).value_or(SignedValue{}).time;
 }
 
+std::string how_to_follow(const std::string& prefix) {
+  return "`hearsay rollout status " + prefix + " --wait` follows its rollout";
+}
+
 class RestorePlanner {
  public:
   RestorePlanner(const StoreCopy& saved, const StoreCopy& present, std::int64_t now_ms)
@@ -48,7 +52,8 @@ class RestorePlanner {
     const std::vector<SavedRollout> rollouts = rollouts_in(saved_);
     for (const SavedRollout& rollout : rollouts) saved_prefixes_.insert(rollout.prefix);
     prefixes_ = saved_prefixes_;
-    for (const SavedRollout& rollout : rollouts_in(present_)) prefixes_.insert(rollout.prefix);
+    const std::vector<SavedRollout> running = rollouts_in(present_);
+    for (const SavedRollout& rollout : running) prefixes_.insert(rollout.prefix);
     drop_expired();
     for (const SavedRollout& rollout : rollouts) plan_rollout(rollout);
     for (const auto& [key, stored] : wanted_) {
@@ -63,6 +68,7 @@ class RestorePlanner {
         changes_near(prefix).push_back({.key = mark, .delete_ = true});
     }
     for (const auto& [prefix, changes] : changes_) plan_writes(prefix, changes);
+    for (const SavedRollout& rollout : running) note_new_version(rollout.prefix);
     return std::move(plan_);
   }
 
@@ -111,8 +117,16 @@ class RestorePlanner {
     }
     if (!rollout.halt.empty()) plan_.notes.push_back(rollout.prefix + " was halted, and stays so: " + rollout.halt);
     if (rollout.halt.empty() && !rollout.run.empty() && !rollout.present.empty())
-      plan_.notes.push_back(rollout.prefix +
-                            " had not passed its stages yet; `hearsay rollout status` shows how it continues");
+      plan_.notes.push_back(rollout.prefix + " had not passed its stages yet; " + how_to_follow(rollout.prefix));
+  }
+
+  void note_new_version(const std::string& prefix) {
+    const auto is_below = [&](const std::string& key) { return key.starts_with(prefix); };
+    const bool changes = std::ranges::any_of(plan_.added, is_below) ||
+                         std::ranges::any_of(plan_.replaced, is_below) ||
+                         std::ranges::any_of(plan_.deleted, is_below);
+    if (changes && !version_below(wanted_, prefix).empty())
+      plan_.notes.push_back(prefix + " changes; " + how_to_follow(prefix));
   }
 
   void plan_key(const std::string& key, const StoredKey& stored) {
@@ -183,7 +197,7 @@ class RestorePlanner {
         const bool is_whole = rollout.present == version_below(wanted_, rollout.prefix) ||
                               rollout.present == version_below(present_, rollout.prefix);
         if (is_whole || rollout.run.empty() || rollout.present.empty()) continue;
-        for (const api::KvChange& halt : rollout.halt_changes(kRestoredInPart)) write.changes.push_back(halt);
+        for (const api::KvChange& halt : rollout.halt_as_partial()) write.changes.push_back(halt);
       }
     }
   }

@@ -14,10 +14,6 @@
 
 namespace hearsay::cli {
 
-// The reason of that halt.
-inline constexpr const char* kRestoredInPart =
-    "a snapshot is restored only in part; repeat `hearsay snapshot restore`";
-
 struct RestorePlan {
   std::vector<api::KvWrite> writes;
   std::vector<std::string> split_prefixes;  // of rollouts, that take several writes

@@ -6,12 +6,14 @@
 #include <set>
 #include <thread>
 
-#include "agent/text.h"
+#include "api/text.h"
 #include "base/listed.h"
-#include "console/progress.h"
+#include "base/types/scope.h"
+#include "cli/client/incomplete.h"
 #include "cli/kv/copy.h"
 #include "cli/snapshot/contents.h"
 #include "cli/snapshot/plan.h"
+#include "console/progress.h"
 #include "hearsay/kv.h"
 #include "hearsay/kv_signed.h"
 
@@ -35,7 +37,7 @@ void declare_snapshot_restore(CLI::App& app, RestoreOptions& options) {
   app.footer("Exit status: 0 restored, 1 failed, 2 wrong usage, 3 restored, except for what it names.");
 }
 
-std::int64_t wall_now_ms() { return agent::wall_now().time_since_epoch() / std::chrono::milliseconds(1); }
+std::int64_t wall_now_ms() { return api::wall_now().time_since_epoch() / std::chrono::milliseconds(1); }
 
 Result<void> check_nothing_is_lost(const RestorePlan& plan) {
   std::vector<std::string> differing = plan.replaced;
@@ -44,6 +46,40 @@ Result<void> check_nothing_is_lost(const RestorePlan& plan) {
   return fail(Errc::wrong_state,
               "the cluster has other values than the snapshot, so nothing was written: " + base::listed(differing),
               "--replace makes it equal to the snapshot, and --replace --dry-run shows what that would change");
+}
+
+Result<void> check_role_covers(const RestorePlan& plan, const std::string& whose,
+                               const std::vector<std::string>& permissions) {
+  std::vector<base::Scope> granted;
+  for (const std::string& permission : permissions) {
+    if (const auto scope = base::scope_from_text(permission)) granted.push_back(*scope);
+  }
+  std::vector<std::string> forbidden;
+  for (const api::KvWrite& write : plan.writes) {
+    for (const api::KvChange& change : write.changes) {
+      if (base::first_missing(granted, base::Mode::write, {base::Resource::kv, change.key, base::Scope::exact}))
+        forbidden.push_back(change.key);
+    }
+  }
+  if (forbidden.empty()) return {};
+  return fail(Errc::refused, whose + " may not write " + base::listed(forbidden) + ", so nothing was written",
+              "restore on a member, and as a user, that may write all keys and files");
+}
+
+// The agent judges each write by itself, so it would accept those before the first forbidden one.
+Result<void> check_all_is_permitted(const ApiClient& client, const RestorePlan& plan, Terminal& terminal) {
+  if (const auto access = client.call(api::kGetAccess); access && !access->change) {
+    if (auto covered = check_role_covers(plan, "your role", access->write); !covered) return covered;
+  }
+  const auto identities = client.call(api::kListIdentities);
+  if (!identities) {
+    terminal.err("warning: this member's permissions were not checked: " + printable(identities.error().cause) +
+                 "\n");
+    return {};
+  }
+  const auto own = std::ranges::find(identities->members, identities->own_key, &api::Identity::key);
+  if (!identities->required || own == identities->members.end() || own->admitter) return {};
+  return check_role_covers(plan, own->name + " has the role " + own->role + ", which", own->write);
 }
 
 // The writes can reach a member in another order, and make a version there that none of them halts.
@@ -203,6 +239,9 @@ int run_snapshot_restore(const ApiClient& client, const RestoreOptions& options,
   const std::int64_t now_ms = wall_now_ms();
   const RestorePlan plan = plan_restore(reader->snapshot().store, *present,
                                         options.replaces ? OtherKeys::remove : OtherKeys::keep, now_ms);
+  warn_if_alone(client, terminal);
+  if (const auto permitted = check_all_is_permitted(client, plan, terminal); !permitted)
+    return failed(permitted.error());
   if (const auto safe = check_nothing_is_lost(plan); !safe && !options.replaces) return failed(safe.error());
   if (const auto safe = check_no_sync_sees_parts(client, plan); !safe) return failed(safe.error());
   Restore restore(client, *reader, terminal);

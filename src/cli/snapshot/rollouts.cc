@@ -4,17 +4,14 @@
 #include <set>
 
 #include "base/words.h"
-#include "cli/snapshot/plan.h"
 #include "services/rollout/records.h"
+#include "services/rollout_keys.h"
 
 namespace hearsay::cli {
 namespace {
 
 namespace rollout = services::rollout;
-
-constexpr std::string_view kGoodCopyMark = "///good/";
-
-std::string records_folder_of(const std::string& prefix) { return std::string(kRolloutKeyPrefix) + prefix + "//"; }
+using rollout::records_folder_of;
 
 std::uint64_t written_ms_of(const StoredKey& key) {
   return base::to_number<std::uint64_t>(key.version.substr(0, key.version.find('.'))).value_or(0);
@@ -26,7 +23,7 @@ class SavedRolloutReader {
       : store_(store), folder_(records_folder_of(prefix)), present_(keys_below(store, prefix)), out_{prefix} {}
 
   SavedRollout read() {
-    const auto last = record<rollout::Good>("last");
+    const auto last = record<rollout::GoodVersion>("last");
     out_.good = last.version;
     out_.present = version_below(present_, out_.prefix);
     keep("last");
@@ -97,19 +94,25 @@ class SavedRolloutReader {
   SavedRollout out_;
 };
 
+std::string partial_halt(const std::string& version) {
+  return rollout::encode(
+      rollout::End{.failure = "a snapshot is restored only in part; repeat `hearsay snapshot restore`",
+                   .version = version,
+                   .is_partial = true});
+}
+
 }  // namespace
 
 std::string SavedRollout::key_of_last_good() const { return records_folder_of(prefix) + "last"; }
 
-std::array<api::KvChange, 2> SavedRollout::halt_changes(const std::string& why) const {
-  const api::KvValue end{rollout::encode(rollout::End{.failure = why, .version = present})};
+std::array<api::KvChange, 2> SavedRollout::halt_as_partial() const {
+  const api::KvValue end{partial_halt(present)};
   const std::string folder = records_folder_of(prefix);
   return {api::KvChange{folder + "halt/" + run + ".0", end}, api::KvChange{folder + "end/" + run, end}};
 }
 
 api::KvChange restoring_mark(const std::string& prefix) {
-  return {records_folder_of(prefix) + rollout::kRestoringRecord,
-          {rollout::encode(rollout::End{.failure = kRestoredInPart})}};
+  return {records_folder_of(prefix) + rollout::kRestoringRecord, {partial_halt("")}};
 }
 
 std::vector<SavedRollout> rollouts_in(const StoreCopy& store) {
@@ -138,15 +141,10 @@ std::string version_below(const StoreCopy& store, const std::string& prefix) {
   return rollout::version_of(values);
 }
 
-std::string original_of_key(const std::string& key) {
-  const std::size_t mark = key.find(kGoodCopyMark, kRolloutKeyPrefix.size());
-  if (!is_rollout_key(key) || mark == std::string::npos) return key;
-  return key.substr(0, mark + 1).substr(kRolloutKeyPrefix.size()) + key.substr(mark + kGoodCopyMark.size());
-}
+std::string original_of_key(const std::string& key) { return rollout::original_of_copy(key).value_or(key); }
 
 StoredKey original_of_value(const std::string& key, StoredKey stored) {
-  std::string& bytes = stored.values.back().bytes;
-  if (original_of_key(key) != key && bytes.starts_with('=')) bytes.erase(0, 1);
+  if (rollout::original_of_copy(key)) rollout::unescape_copy(stored.values.back().bytes);
   return stored;
 }
 

@@ -22,7 +22,7 @@ struct SavedRollout {
 
   std::string key_of_last_good() const;
   // The records that keep members from trying the present version. REQUIRES: it has a run.
-  std::array<api::KvChange, 2> halt_changes(const std::string& why) const;
+  std::array<api::KvChange, 2> halt_as_partial() const;
 };
 
 // In the order of their prefixes.

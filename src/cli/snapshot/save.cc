@@ -5,8 +5,9 @@
 #include <algorithm>
 #include <thread>
 
-#include "agent/text.h"
+#include "api/text.h"
 #include "base/listed.h"
+#include "cli/client/incomplete.h"
 #include "cli/file/client.h"
 #include "cli/snapshot/contents.h"
 #include "cli/snapshot/rollouts.h"
@@ -66,7 +67,7 @@ Result<Snapshot> take_snapshot(const ApiClient& client, const SnapshotOptions& o
   if (store->empty() && ::access(options.file.c_str(), F_OK) == 0)
     return fail(Errc::wrong_state, "the cluster has no keys, so " + options.file + " is not replaced",
                 "if that is right, name a new file");
-  Snapshot snapshot{agent::time_text(agent::wall_now()), *std::move(store)};
+  Snapshot snapshot{api::time_text(api::wall_now()), *std::move(store)};
   for (const auto& [id, file] : files_announced_in(snapshot.store)) {
     const auto is_held = agent_holds(client, file);
     if (!is_held) return Failure(is_held.error());
@@ -120,6 +121,7 @@ int run_snapshot_save(const ApiClient& client, const SnapshotOptions& options, T
   catch_up_with_members(client, terminal);
   const auto snapshot = take_snapshot(client, options);
   if (!snapshot) return report(terminal, "snapshot save", snapshot.error());
+  warn_if_alone(client, terminal);
   if (const auto saved = save_snapshot_file(client, *snapshot, options.file, terminal); !saved)
     return report(terminal, "snapshot save", saved.error());
   Terminal for_summary = terminal;

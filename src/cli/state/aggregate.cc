@@ -55,12 +55,12 @@ std::string left_out_text(const api::Aggregate& found) {
   if (count == 0) return {};
   constexpr std::size_t kNamedMax = 8;
   std::vector<std::string> names;
-  for (const auto& one : found.left_out) {
+  for (const auto& omitted : found.left_out) {
     if (names.size() == kNamedMax) break;
-    const std::string& why = one.why;
-    names.push_back(printable(one.member) + (why == "text"     ? " publishes a text"
-                                             : why == "silent" ? " was not heard"
-                                                               : " publishes none"));
+    const std::string& why = omitted.why;
+    names.push_back(printable(omitted.member) + (why == "text"     ? " publishes a text"
+                                                 : why == "silent" ? " was not heard"
+                                                                   : " publishes none"));
   }
   return std::to_string(count) + (count == 1 ? " member does" : " members do") + " not count: " + listed(names) +
          (names.size() < count ? ", ...\n" : "\n");

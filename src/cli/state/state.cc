@@ -4,7 +4,7 @@
 #include <iostream>
 #include <iterator>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "cli/client/api_client.h"
 #include "cli/client/follow.h"
 #include "cli/client/incomplete.h"
@@ -20,52 +20,81 @@ namespace hearsay::cli {
 namespace {
 
 struct StateOptions : ClientOptions {
-  std::string action;
-  std::vector<std::string> first;  // the first two arguments after the action
-  std::vector<std::string> more;   // the remaining ones
+  std::string member;
+  std::string key;
+  bool has_key = false;
+  std::string value;
+  std::vector<std::string> words;  // the keys to delete, or the pairs to publish
   std::optional<std::string> ttl;
   std::optional<std::uint64_t> if_version;
   WaitingOptions waiting;
 };
 
-void declare_state(CLI::App& app, StateOptions& options) {
+void add_state_write_options(CLI::App& app, StateOptions& options) {
   add_client_options(app, options);
-  one_of(app.add_option("ACTION", options.action,
-                        "get NODE [KEY]; set KEY VALUE; delete KEY...; publish KEY=VALUE...; watch [NODE]"),
-         {"get", "set", "delete", "publish", "watch"})
-      ->required()
-      ->type_name("");
-  // Added one by one, see add_words.
-  const auto add_word = [&](const char* name, const char* help) {
-    app.add_option_function<std::string>(
-           name, [&options](const std::string& word) { options.first.push_back(word); }, help)
-        ->type_name("");
-  };
-  add_word("WORD", "a node, a key, or KEY=VALUE");
-  add_word("VALUE", "of set; - reads it from standard input");
-  add_words(app, "MORE", options.more, "more keys, or more of KEY=VALUE");
-  app.add_option("--ttl", options.ttl, "set, publish: the keys are deleted after this time unless written again")
+  app.add_option("--ttl", options.ttl, "the keys are deleted after this time unless written again")
       ->type_name("TIME");
   count_from(app.add_option("--if-version", options.if_version,
-                            "set, delete, publish: only if the keys have this version; 0: if they are not there"),
+                            "only if the keys have this version; 0: if they are not there"),
              0, "N");
-  add_waiting_options(app, options.waiting,
-                      "set, delete, publish: until this many members are known to hold it: 95%, all, or 7");
+  add_waiting_options(app, options.waiting, "until this many members are known to hold it: 95%, all, or 7");
 }
 
-int get(const ApiClient& client, const StateOptions& options, Terminal& terminal) {
-  if (options.first.empty() || !options.more.empty())
-    return wrong_usage(terminal, "state", "whose state?", "write: hearsay state get NODE [KEY]");
-  const auto answer = client.call(api::kGetState, {options.first[0]});
+// Released versions ignored the options of a write here, so scripts may pass them.
+void add_state_read_options(CLI::App& app, StateOptions& options) {
+  add_state_write_options(app, options);
+  hide_options(app, {"--ttl", "--if-version", "--wait", "--timeout"});
+}
+
+void warn_of_write_options(const StateOptions& options, Terminal& terminal) {
+  if (options.ttl) terminal.err("warning: --ttl has no effect on a read\n");
+  if (options.if_version) terminal.err("warning: --if-version has no effect on a read\n");
+  if (options.waiting.wait) terminal.err("warning: --wait has no effect on a read\n");
+}
+
+void declare_state_get(CLI::App& app, StateOptions& options) {
+  add_state_read_options(app, options);
+  app.add_option("MEMBER", options.member, "whose values to show")->required()->type_name("");
+  // Released versions report an empty key as missing, not as wrong usage.
+  app.add_option("KEY", options.key, "print only the value of this key; \"\" is never found")
+      ->type_name("")
+      ->each([&options](const std::string&) { options.has_key = true; });
+}
+
+void declare_state_watch(CLI::App& app, StateOptions& options) {
+  add_state_read_options(app, options);
+  app.add_option("MEMBER", options.member, "only the changes of this member")->type_name("");
+}
+
+void declare_state_set(CLI::App& app, StateOptions& options) {
+  add_state_write_options(app, options);
+  app.add_option("KEY", options.key, "such as load")->required()->type_name("");
+  app.add_option("VALUE", options.value, "any text; - reads it from standard input")->required()->type_name("");
+}
+
+void declare_state_publish(CLI::App& app, StateOptions& options) {
+  add_state_write_options(app, options);
+  add_words(app, "PAIR", options.words, "KEY=VALUE; more may follow")->required();
+}
+
+void declare_state_delete(CLI::App& app, StateOptions& options) {
+  add_state_write_options(app, options);
+  hide_options(app, {"--ttl"});
+  add_words(app, "KEY", options.words, "such as load; more may follow")->required();
+}
+
+int run_state_get(const ApiClient& client, const StateOptions& options, Terminal& terminal) {
+  warn_of_write_options(options, terminal);
+  const auto answer = client.call(api::kGetState, {options.member});
   if (!answer) return report(terminal, "state", answer.error());
   const auto& keys = answer->keys;
-  if (options.first.size() == 2) {
-    const auto item = keys.find(options.first[1]);
+  if (options.has_key) {
+    const auto item = keys.find(options.key);
     if (item == keys.end()) {
       const char* denial = was_incomplete() ? " is not known to have the key \"" : " has no key \"";
       return report(terminal, "state",
-                    {Errc::not_found, options.first[0] + denial + options.first[1] + "\"",
-                     "`hearsay state get " + options.first[0] + "` lists its keys"});
+                    {Errc::not_found, options.member + denial + options.key + "\"",
+                     "`hearsay state get " + options.member + "` lists its keys"});
     }
     terminal.out(options.json ? http::pretty(api::to_json(item->second)) + "\n"
                               : printable(item->second.value) + "\n");
@@ -78,7 +107,7 @@ int get(const ApiClient& client, const StateOptions& options, Terminal& terminal
 
 int write(const ApiClient& client, const StateOptions& options, Terminal& terminal, api::StateChange body) {
   if (options.ttl) {
-    const auto ttl = agent::parse_duration(*options.ttl);
+    const auto ttl = base::parse_duration(*options.ttl);
     if (!ttl || *ttl < std::chrono::milliseconds(1))
       return wrong_usage(terminal, "state", "\"" + *options.ttl + "\" is not a time to live",
                          "write for example --ttl 30s");
@@ -103,10 +132,11 @@ int write(const ApiClient& client, const StateOptions& options, Terminal& termin
 }
 
 // Prints a node's published values, one key per line.
-int watch(const StateOptions& options, Terminal& terminal) {
+int run_state_watch(const ApiClient&, const StateOptions& options, Terminal& terminal) {
+  warn_of_write_options(options, terminal);
   const auto show = [&](const std::string& text) {
     const auto notice = api::parse<api::StateNotice>(text);
-    if (notice.kind != "state" || (!options.first.empty() && options.first[0] != notice.member)) return;
+    if (notice.kind != "state" || (!options.member.empty() && options.member != notice.member)) return;
     if (options.json) return terminal.out(text + "\n");
     for (const auto& [key, value] : notice.values) {
       terminal.out(printable(notice.member + "  " + key) +
@@ -116,50 +146,56 @@ int watch(const StateOptions& options, Terminal& terminal) {
   return follow(options, 0, show, terminal);
 }
 
-int run_state(const ApiClient& client, const StateOptions& options, Terminal& terminal) {
-  if (options.action == "watch") {
-    if (options.first.size() > 1)
-      return wrong_usage(terminal, "state", "one node at most", "write: hearsay state watch [NODE]");
-    return watch(options, terminal);
+int publish_values(const ApiClient& client, const StateOptions& options, Terminal& terminal, const Tags& values) {
+  for (const auto& [key, value] : values) {
+    if (const auto error = fault_of_value(key, value)) return report(terminal, "state", *error);
   }
-  std::vector<std::string> all = options.first;
-  all.insert(all.end(), options.more.begin(), options.more.end());
-  if (options.action == "get") return get(client, options, terminal);
-  if (options.action == "delete") {
-    if (all.empty()) return wrong_usage(terminal, "state", "which key?", "write: hearsay state delete KEY...");
-    return write(client, options, terminal, {.delete_ = all});
+  return write(client, options, terminal, {.set = values});
+}
+
+int run_state_set(const ApiClient& client, const StateOptions& options, Terminal& terminal) {
+  std::string value = options.value;
+  if (value == "-") value.assign(std::istreambuf_iterator<char>(std::cin), {});
+  return publish_values(client, options, terminal, {{http::clean_text(options.key), http::clean_text(value)}});
+}
+
+int run_state_publish(const ApiClient& client, const StateOptions& options, Terminal& terminal) {
+  const auto values = pairs_of(options.words, "load=0.7");
+  if (!values) return wrong_usage(terminal, "state", values.error());
+  for (const std::string& pair : options.words) {
+    if (const std::string doubt(settings::doubt_about_pair(pair)); !doubt.empty())
+      terminal.err("warning: an argument " + doubt + "; give each KEY=VALUE as an argument of its own\n");
   }
-  Tags set;
-  if (options.action == "set") {
-    if (all.size() != 2)
-      return wrong_usage(terminal, "state", "a key and a value are needed", "write: hearsay state set KEY VALUE");
-    std::string value = all[1];
-    if (value == "-") value.assign(std::istreambuf_iterator<char>(std::cin), {});
-    set[http::clean_text(all[0])] = http::clean_text(value);
-  } else {
-    for (const auto& pair : all) {
-      const std::size_t equals = pair.find('=');
-      if (equals == std::string::npos || equals == 0)
-        return wrong_usage(terminal, "state", "\"" + pair + "\" is not of the form KEY=VALUE",
-                           "write for example load=0.7");
-      if (const std::string doubt(settings::doubt_about_pair(pair)); !doubt.empty())
-        terminal.err("warning: an argument " + doubt + "; give each KEY=VALUE as an argument of its own\n");
-      set[http::clean_text(pair.substr(0, equals))] = http::clean_text(pair.substr(equals + 1));
-    }
-    if (set.empty())
-      return wrong_usage(terminal, "state", "there is nothing to publish",
-                         "write: hearsay state publish KEY=VALUE...");
-  }
-  for (const auto& [key, value] : set) {
-    if (const auto fault = fault_of_value(key, value)) return report(terminal, "state", *fault);
-  }
-  return write(client, options, terminal, {.set = set});
+  return publish_values(client, options, terminal, *values);
+}
+
+int run_state_delete(const ApiClient& client, const StateOptions& options, Terminal& terminal) {
+  if (options.ttl) terminal.err("warning: --ttl has no effect on a deletion; the keys are deleted now\n");
+  return write(client, options, terminal, {.delete_ = options.words});
 }
 
 }  // namespace
 
-Command state_command() {
-  return {"state", "Show or change what nodes say about themselves", &declare_state, &run_state};
+Command state_get_command() {
+  return {"state get", "Show the values that a member publishes", &declare_state_get, &run_state_get};
+}
+
+Command state_set_command() {
+  return {"state set", "Publish one value about this member", &declare_state_set, &run_state_set};
+}
+
+Command state_publish_command() {
+  return {"state publish", "Publish several values about this member at once", &declare_state_publish,
+          &run_state_publish};
+}
+
+Command state_delete_command() {
+  return {"state delete", "Delete values that this member publishes", &declare_state_delete, &run_state_delete};
+}
+
+Command state_watch_command() {
+  return {"state watch", "Show each change of published values, until Ctrl-C", &declare_state_watch,
+          &run_state_watch};
 }
 
 }  // namespace hearsay::cli

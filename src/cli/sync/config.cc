@@ -4,7 +4,6 @@
 
 #include <filesystem>
 
-#include "agent/text.h"
 #include "base/utf8.h"
 #include "cli/kv/copy.h"
 #include "hearsay/rollouts.h"
@@ -17,9 +16,9 @@ namespace {
 // None: no key of a sync takes such a value.
 std::optional<settings::Value> sync_value_of(const toml::node& node) {
   if (const auto* flag = node.as_boolean()) return flag->get();
-  const auto text_of = [](const toml::node& one) {
-    return one.is_integer() ? std::optional(std::to_string(one.as_integer()->get()))
-                            : one.value_exact<std::string>();
+  const auto text_of = [](const toml::node& item) {
+    return item.is_integer() ? std::optional(std::to_string(item.as_integer()->get()))
+                             : item.value_exact<std::string>();
   };
   if (!node.is_array()) return text_of(node);
   settings::Texts texts;
@@ -73,8 +72,8 @@ std::vector<std::string> contradictions_in(const SyncConfig& config, const toml:
   require("spread", config.source == SyncSource::files && !options.stages,
           "with source = \"files\", and without stages");
   if (given.contains("stages") && !options.prefix.empty()) {
-    if (const auto fault = fault_of(StepRollout{options.prefix, options.stages.value_or(""), config.soak}))
-      found.push_back(describe(*fault));
+    if (const auto error = fault_of(StepRollout{options.prefix, options.stages.value_or(""), config.soak}))
+      found.push_back(describe(*error));
   }
   return found;
 }

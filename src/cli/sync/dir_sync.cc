@@ -6,7 +6,7 @@
 #include <boost/asio/thread_pool.hpp>
 
 #include "agent/handlers/program.h"
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "cli/client/api_client.h"
 #include "cli/kv/copy.h"
 #include "cli/options.h"
@@ -36,7 +36,7 @@ void add_sync_options(CLI::App& app, SyncOptions& options, const char* prefix_he
                "with --once: the last version that has passed its rollout, for a boot script")
       ->needs(once);
   auto* stages = app.add_option("--stages", options.stages,
-                                "members take turns, and a failure is taken back: 1,10%,50%, then the rest")
+                                "members take turns, and a failure is rolled back: 1,10%,50%, then the rest")
                      ->type_name("STAGES")
                      ->excludes(once);
   repeatable(
@@ -51,14 +51,14 @@ void add_sync_options(CLI::App& app, SyncOptions& options, const char* prefix_he
 
 Result<DirSync, int> DirSync::open(const SyncOptions& options, Kind kind, const console::Interrupts& interrupts,
                                    Terminal& terminal) {
-  const auto timeout = agent::parse_duration(options.timeout);
+  const auto timeout = base::parse_duration(options.timeout);
   if (!timeout || *timeout <= Duration{} || *timeout > std::chrono::hours(24)) {
     return Failure(wrong_usage(terminal, kind.command, "\"" + options.timeout + "\" is not a valid command timeout",
                                "write for example --command-timeout 30s"));
   }
   std::unique_ptr<SyncTemplates> templates;
   if (options.templates) {
-    const auto pause = agent::parse_duration(options.render_pause);
+    const auto pause = base::parse_duration(options.render_pause);
     if (!pause || *pause > std::chrono::hours(24)) {
       return Failure(wrong_usage(terminal, kind.command, "\"" + options.render_pause + "\" is not a valid pause",
                                  "write for example --render-pause 5s"));
@@ -84,7 +84,7 @@ Result<DirSync, int> DirSync::open(const SyncOptions& options, Kind kind, const 
 
 void DirSync::tell_ready() {
   if (!dir_.present().empty() && !supervisor_.tell_ready())
-    complain("cannot report to systemd at " + options_.notify_socket);
+    print_message("cannot report to systemd at " + options_.notify_socket);
 }
 
 void DirSync::print_output(std::string_view output) {
@@ -95,13 +95,14 @@ void DirSync::print_output(std::string_view output) {
   }
 }
 
-// Reports each fault once, until it changes.
-bool DirSync::report_faults(FileFaults faults) {
-  for (const auto& [path, fault] : faults) {
+// Reports each error once, until it changes.
+bool DirSync::report_errors(FileErrors errors) {
+  for (const auto& [path, error] : errors) {
     const auto told = told_.find(path);
-    if (told == told_.end() || told->second != fault) complain(options_.prefix + path + " is left out: " + fault);
+    if (told == told_.end() || told->second != error)
+      print_message(options_.prefix + path + " is left out: " + error);
   }
-  told_ = std::move(faults);
+  told_ = std::move(errors);
   return told_.empty();
 }
 
@@ -128,11 +129,11 @@ std::optional<DirSync::Failed> DirSync::run(const std::string& command, const st
   loop.run();
   starter.join();
   if (ended.well()) return std::nullopt;
-  if (!ended.fault.empty()) return Failed{ended.fault, ""};
+  if (!ended.error.empty()) return Failed{ended.error, ""};
   const int status = ended.signal != 0 ? 128 + ended.signal : ended.status;
   const std::string how = !ended.late           ? "exited with status " + std::to_string(status)
                           : interrupts_.wait(0) ? "was ended"
-                                                : "was ended after " + agent::duration_text(timeout_);
+                                                : "was ended after " + base::duration_text(timeout_);
   return Failed{"`" + command + "` " + how, std::move(ended.output)};
 }
 
@@ -144,8 +145,8 @@ bool DirSync::fail_for_now(Failed failure, const std::string& again, Duration pa
   if (!is_last) look_again(pause_max);
   // A rollout, or new data for the templates, may repeat it sooner.
   const char* when = options_.stages || templates_ ? " within " : " in ";
-  complain(!will_retry_ ? text
-                        : text + "; " + again + (is_last ? " next time" : when + agent::duration_text(pause_)));
+  print_message(!will_retry_ ? text
+                             : text + "; " + again + (is_last ? " next time" : when + base::duration_text(pause_)));
   if (!is_known) print_output(failure.output);
   failed_ = std::move(failure);
   return false;
@@ -240,7 +241,7 @@ void DirSync::go_back() {
   }
 }
 
-std::string DirSync::fault() const {
+std::string DirSync::error() const {
   if (!failed_) return told_.empty() ? "" : told_.begin()->first + " is left out: " + told_.begin()->second;
   // The first line is often only a notice.
   std::string output =
@@ -304,10 +305,10 @@ bool DirSync::update(bool is_due) {
   if (const auto opened = reopen_if_lost(); !opened) return fail_for_now(opened.error());
   if (templates_ && !render_wanted()) return false;
   bool is_blocked = false;
-  const bool is_whole = report_faults(wanted_.admit([&](const std::string& name) {
-    std::string obstacle = dir_.obstacle(name);
-    is_blocked = is_blocked || !obstacle.empty();
-    return obstacle;
+  const bool is_whole = report_errors(wanted_.admit([&](const std::string& name) {
+    std::string conflict = dir_.conflict_at(name);
+    is_blocked = is_blocked || !conflict.empty();
+    return conflict;
   }));
   const Files& files = wanted_.files();
   if (files.empty() && is_blocked) {
@@ -318,8 +319,8 @@ bool DirSync::update(bool is_due) {
   // that.
   if (files.empty()) {
     done_well();
-    return complain("there is no " + kind_.entry + " below \"" + options_.prefix + "\", so " + dir_.path() +
-                    " stays as it is; if it shall be empty, end this and delete it");
+    return print_message("there is no " + kind_.entry + " below \"" + options_.prefix + "\", so " + dir_.path() +
+                         " stays as it is; if it shall be empty, end this and delete it");
   }
   if (!dir_.holds(wanted_, kind_.contents)) {
     if (!is_due) again_.reset();

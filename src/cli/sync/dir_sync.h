@@ -11,11 +11,11 @@
 #include <utility>
 
 #include "cli/command.h"
-#include "console/interrupts.h"
 #include "cli/options.h"
 #include "cli/sync/linked_dir.h"
 #include "cli/sync/supervisor.h"
 #include "cli/sync/templates.h"
+#include "console/interrupts.h"
 
 namespace hearsay::cli {
 
@@ -72,7 +72,7 @@ class DirSync {
   bool is_refresh_due() const;
   void refresh();
   // Why the templates among these files cannot be rendered now.
-  std::optional<Error> fault_of_templates(const Files& sources) {
+  std::optional<Error> validate_templates(const Files& sources) {
     return templates_ ? render(sources).error : std::nullopt;
   }
 
@@ -93,10 +93,10 @@ class DirSync {
   Result<void> reopen_if_lost();
   const LinkedDir& dir() const { return dir_; }
   // What is wrong with the directory, in one line; empty: nothing.
-  std::string fault() const;
+  std::string error() const;
   const std::string& path() const { return dir_.path(); }
   Duration command_timeout() const { return timeout_; }
-  bool complain(const std::string& text) {
+  bool print_message(const std::string& text) {
     terminal_.err("hearsay " + kind_.command + ": " + printable(text) + "\n");
     return false;
   }
@@ -133,7 +133,7 @@ class DirSync {
   enum class Purpose : std::uint8_t { check, then, going_back };
   bool run_then(Purpose purpose = Purpose::then);
   void print_output(std::string_view output);
-  bool report_faults(FileFaults faults);
+  bool report_errors(FileErrors errors);
   std::optional<Failed> run(const std::string& command, const std::string& dir, Purpose purpose) const;
   // Reports a failure, with `again` and the time until the retry.
   bool fail_for_now(Failed failure, const std::string& again, Duration pause_max = kAgainMax);
@@ -178,7 +178,7 @@ class DirSync {
   // After a change, all files of a large directory are compared, some each second.
   std::size_t uncompared_ = 0;
   std::chrono::steady_clock::time_point compare_at_{};
-  FileFaults told_;
+  FileErrors told_;
   bool is_refusal_known_ = true;  // an earlier run may have published one
   std::optional<std::chrono::steady_clock::time_point> again_;
   bool is_unchecked_ = false;

@@ -74,7 +74,7 @@ RenderedVersion DirSync::render(const Files& sources) {
 
 void DirSync::report_warnings(std::set<std::string> warnings) {
   for (const std::string& warning : warnings) {
-    if (!templates_->warnings.contains(warning)) complain(warning);
+    if (!templates_->warnings.contains(warning)) print_message(warning);
   }
   templates_->warnings = std::move(warnings);
 }
@@ -169,7 +169,7 @@ void DirSync::refresh_fallback() {
 std::optional<DirSync::Failed> DirSync::switch_to_output(const Files& output) {
   WantedFiles files;
   files.change({output.begin(), output.end()});
-  files.admit([this](const std::string& name) { return dir_.obstacle(name); });
+  files.admit([this](const std::string& name) { return dir_.conflict_at(name); });
   const auto version = dir_.write(files, kind_.contents);
   if (!version) return Failed{describe(version.error()), ""};
   if (auto failure = options_.check.empty() ? std::nullopt : run(options_.check, *version, Purpose::check)) {
@@ -198,10 +198,10 @@ void DirSync::report_refresh(const std::optional<Failed>& failure) {
   if (std::exchange(templates.failure, why) == why) return;
   if (!failed_) publish_refusal(if_given(why));
   if (!failure) {
-    complain(dir_.path() + " follows the cluster again");
+    print_message(dir_.path() + " follows the cluster again");
     return;
   }
-  complain(dir_.path() + " does not follow the cluster for now: " + why);
+  print_message(dir_.path() + " does not follow the cluster for now: " + why);
   print_output(failure->output);
 }
 

@@ -16,8 +16,8 @@ namespace {
 
 constexpr std::size_t kSyncedOneByOneMax = 100;
 
-Failure<Error> write_fault(const std::string& what, int error) {
-  return disk::io_fault("cannot write " + what, error, "directory");
+Failure<Error> write_error(const std::string& what, int error) {
+  return disk::io_error("cannot write " + what, error, "directory");
 }
 
 // None: there is no such file.
@@ -71,7 +71,7 @@ bool FileContents::is_in(const std::string& path, const std::string& value) {
 }
 
 Result<void> FileContents::write(int fd, const std::string& value, const std::string& what) {
-  if (!disk::write_all(fd, value)) return write_fault(what, errno);
+  if (!disk::write_all(fd, value)) return write_error(what, errno);
   return {};
 }
 
@@ -95,9 +95,9 @@ VersionWriter::VersionWriter(const DirVersion& source, DirVersion& target, const
       new_modes_(wanted.files()) {}
 
 Result<void> VersionWriter::make(bool is_equal) {
-  if (const int why = make_directory(""); why != 0) return write_fault("to " + shown_, why);
+  if (const int why = make_directory(""); why != 0) return write_error("to " + shown_, why);
   for (const std::string& path : wanted_.directories()) {
-    if (const int why = make_directory(path); why != 0) return write_fault(path + " to " + shown_, why);
+    if (const int why = make_directory(path); why != 0) return write_error(path + " to " + shown_, why);
   }
   for (const auto& [path, value] : wanted_.files()) {
     const bool links = is_equal || (shares_ && listed_mode(old_modes_, path) == listed_mode(new_modes_, path) &&
@@ -190,12 +190,12 @@ Result<void> VersionWriter::write(const std::string& path, const std::string& va
   if (!mode) mode = listed_mode(new_modes_, path);
   if (!mode && listed_mode(old_modes_, path)) before.reset();  // it has become an ordinary file
   net::Fd file(::open(place.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, before || mode ? 0600 : 0666));
-  if (!file.valid()) return write_fault(what, errno);
+  if (!file.valid()) return write_error(what, errno);
   if (auto written = contents_.write(file.get(), value, what); !written) return written;
   int why = before ? put_rights(file.get(), *before) : 0;
   if (why == 0 && mode && ::fchmod(file.get(), *mode) != 0) why = errno;
   if (why == 0 && ::close(file.release()) != 0) why = errno;  // a disk quota may fail only here
-  if (why != 0) return write_fault(what, why);
+  if (why != 0) return write_error(what, why);
   return {};
 }
 

@@ -11,7 +11,7 @@
 #include <set>
 #include <thread>
 
-#include "agent/text.h"
+#include "api/text.h"
 #include "runtime/disk/file.h"
 #include "runtime/disk/writers.h"
 
@@ -28,11 +28,11 @@ constexpr std::string_view kSpare = "..hearsay-spare-";
 constexpr std::string_view kNewLink = "..hearsay-link";
 constexpr const char* kLock = "..lock";
 
-Failure<Error> io_fault(const std::string& what, int error) {
-  return disk::io_fault("cannot " + what, error, "directory");
+Failure<Error> io_error(const std::string& what, int error) {
+  return disk::io_error("cannot " + what, error, "directory");
 }
-Failure<Error> io_fault(const std::string& what, const std::error_code& error) {
-  return io_fault(what, error.value());
+Failure<Error> io_error(const std::string& what, const std::error_code& error) {
+  return io_error(what, error.value());
 }
 
 std::string link_at(const fs::path& path) {
@@ -51,11 +51,11 @@ void remove_version(const std::string& version) {
 Result<LinkedDir> LinkedDir::open(const std::string& path, std::size_t spares_above, bool check_may_write) {
   std::error_code error;
   fs::create_directories(path, error);
-  if (error) return io_fault("make the directory " + path, error);
+  if (error) return io_error("make the directory " + path, error);
   const std::string whole = fs::canonical(path, error).string();
   const net::Fd directory(::open(whole.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   const auto writers = directory.valid() ? disk::writers_of(directory.get()) : std::nullopt;
-  if (!writers) return io_fault("open " + path, errno);
+  if (!writers) return io_error("open " + path, errno);
   // They could replace files that commands read.
   if (writers->who == disk::Writers::Who::others) {
     return fail(
@@ -64,7 +64,7 @@ Result<LinkedDir> LinkedDir::open(const std::string& path, std::size_t spares_ab
   }
   // Locks a file that only we can open. Others may read the directory, and could lock that.
   net::Fd lock(::openat(directory.get(), kLock, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
-  if (!lock.valid()) return io_fault("write to " + path, errno);
+  if (!lock.valid()) return io_error("write to " + path, errno);
   if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
     return fail(Errc::wrong_state, "another process keeps " + path + " up to date",
                 "end it, or choose another directory");
@@ -85,7 +85,7 @@ bool LinkedDir::has_link(const std::string& name) const {
   return link_at(path_ + "/" + name) == std::string(kData) + "/" + name;
 }
 
-std::string LinkedDir::obstacle(const std::string& name) const {
+std::string LinkedDir::conflict_at(const std::string& name) const {
   const std::string place = (fs::path(path_) / name).string();
   std::error_code error;
   if (has_link(name) || !fs::exists(fs::symlink_status(place, error))) return "";
@@ -260,7 +260,7 @@ std::chrono::nanoseconds LinkedDir::seal() const {
 }
 
 std::string LinkedDir::new_path(std::string_view prefix) {
-  const std::int64_t now = agent::wall_now().time_since_epoch() / std::chrono::milliseconds(1);
+  const std::int64_t now = api::wall_now().time_since_epoch() / std::chrono::milliseconds(1);
   for (number_ = std::max(number_ + 1, now);; ++number_) {
     std::string place = path_ + "/" + std::string(prefix) + std::to_string(number_);
     std::error_code error;
@@ -298,7 +298,7 @@ Result<void> LinkedDir::put_link(const std::string& target, std::string_view nam
   fs::remove(beside, error);
   fs::create_symlink(target, beside, error);
   if (!error) fs::rename(beside, place, error);
-  if (error) return io_fault("make the link " + place.string(), error);
+  if (error) return io_error("make the link " + place.string(), error);
   return {};
 }
 
@@ -309,7 +309,7 @@ Result<void> LinkedDir::link_changed_names(WantedFiles& wanted) const {
     std::error_code ignored;
     if (!wanted.files().contains(name) && !wanted.directories().contains(name)) {
       if (has_link(name)) fs::remove(fs::path(path_) / name, ignored);
-    } else if (!has_link(name) && obstacle(name).empty()) {
+    } else if (!has_link(name) && conflict_at(name).empty()) {
       if (auto done = put_link(std::string(kData) + "/" + name, name); !done) return done;
     }
   }
@@ -326,7 +326,7 @@ Result<void> LinkedDir::link_names() const {
     const std::string name = at->path().filename().string();
     if (has_link(name) && names.erase(name) == 0) gone.push_back(at->path());
   }
-  for (const auto& one : gone) fs::remove(one, error);
+  for (const auto& removed : gone) fs::remove(removed, error);
   for (const auto& name : names) {
     if (auto done = put_link(std::string(kData) + "/" + name, name); !done) return done;
   }
@@ -359,7 +359,7 @@ Result<void> LinkedDir::switch_to_fallback() {
     ::unlink((fs::path(path_) / kTold).c_str());
     // Even a link needs an inode. Without one, the link that exists takes the place.
     if (!put_link(link_at(fallback), kData) && ::rename(fallback.c_str(), present_.path.c_str()) != 0)
-      return io_fault("switch " + present_.path, errno);
+      return io_error("switch " + present_.path, errno);
     // The room of the other versions is enough for the links, and may be what the programs need to start.
     sweep(kVersion, {}, false);
     keep_as_fallback();

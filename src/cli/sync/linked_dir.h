@@ -44,7 +44,7 @@ class LinkedDir {
                                 bool check_may_write = false);
 
   // Why this name in the directory cannot be ours; empty: it can.
-  std::string obstacle(const std::string& name) const;
+  std::string conflict_at(const std::string& name) const;
   // Compares the next kSmallFilesMax files of a large directory, in a cycle, for what somebody else has changed.
   // True: one differs.
   bool compare_some(WantedFiles& wanted, FileContents& contents);

@@ -37,15 +37,16 @@ class LinkedDirTest : public testing::Test {
     }
     return out;
   }
-  FileFaults want(const LinkedDir& dir, const Files& files) {
+  FileErrors want(const LinkedDir& dir, const Files& files) {
     FileChanges changes;
     for (const auto& [path, value] : given_) changes[path];
     for (const auto& [path, value] : files) changes[path] = value;
-    std::erase_if(changes,
-                  [&](const auto& one) { return given_.contains(one.first) && one.second == given_[one.first]; });
+    std::erase_if(changes, [&](const auto& file) {
+      return given_.contains(file.first) && file.second == given_[file.first];
+    });
     given_ = files;
     wanted_.change(std::move(changes));
-    return wanted_.admit([&](const std::string& name) { return dir.obstacle(name); });
+    return wanted_.admit([&](const std::string& name) { return dir.conflict_at(name); });
   }
   void put(LinkedDir& dir, const Files& files) {
     want(dir, files);
@@ -124,10 +125,10 @@ TEST_F(LinkedDirTest, spare_versions_are_whole_after_any_changes_refusals_and_re
       const std::string& path = paths[rng.bounded(paths.size())];
       if (files.erase(path) == 0 || rng.bounded(4) == 0) files[path] = std::to_string(rng.bounded(3));
     }
-    const FileFaults faults = want(*dir, files);
+    const FileErrors errors = want(*dir, files);
     WantedFiles whole;
     whole.change({files.begin(), files.end()});
-    ASSERT_EQ(whole.admit([](const std::string&) { return ""; }), faults);
+    ASSERT_EQ(whole.admit([](const std::string&) { return ""; }), errors);
     const fs::path before = fs::canonical(path_ + "/..data");
     const Files files_before = files_in(before);
     if (!dir->holds(wanted_, values_)) {
@@ -254,27 +255,27 @@ TEST_F(LinkedDirTest, who_was_told_is_remembered) {
   EXPECT_FALSE(dir->is_told());
 }
 
-FileFaults take_out_faulty(Files& files) {
+FileErrors take_out_invalid(Files& files) {
   WantedFiles wanted;
   wanted.change({files.begin(), files.end()});
-  FileFaults faults = wanted.admit([](const std::string&) { return ""; });
+  FileErrors errors = wanted.admit([](const std::string&) { return ""; });
   files = wanted.files();
-  return faults;
+  return errors;
 }
 
-TEST(TakeOutFaulty, paths_do_not_leave_the_directory_nor_lead_through_a_file) {
+TEST(TakeOutInvalid, paths_do_not_leave_the_directory_nor_lead_through_a_file) {
   Files files;
   for (const char* path : {"../x", "a/../../x", "/etc/passwd", "a//b", "a/", "", ".", "..data", "..hearsay-1/x",
                            "f", "f/below", "d/ok", "d/.hidden", "..."})
     files[path];
   files[std::string(256, 'x')];
-  take_out_faulty(files);
+  take_out_invalid(files);
   EXPECT_THAT(files, ElementsAre(Key("d/.hidden"), Key("d/ok"), Key("f")));
 }
 
-TEST(TakeOutFaulty, the_folders_of_consul_are_no_fault) {
+TEST(TakeOutInvalid, the_folders_of_consul_are_no_error) {
   Files files{{"", ""}, {"sites/", ""}, {"sites/a", ""}, {"full/", "text"}};
-  EXPECT_THAT(take_out_faulty(files), ElementsAre(Key("full/")));
+  EXPECT_THAT(take_out_invalid(files), ElementsAre(Key("full/")));
   EXPECT_THAT(files, ElementsAre(Key("sites/a")));
 }
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "agent/handlers/orphans.h"
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "cli/kv/copy.h"
 #include "cli/sync/health.h"
 #include "runtime/disk/file.h"
@@ -71,7 +71,7 @@ class SyncedMachine final : public services::rollout::Machine {
     if (auto opened = sync_.reopen_if_lost(); !opened) return opened;
     return disk::replace_file(memory_path(sync_), memory, "directory");
   }
-  void log(const std::string& line) override { sync_.complain(line); }
+  void log(const std::string& line) override { sync_.print_message(line); }
 
   Readiness prepare(const std::string& version, const std::string& good) override {
     if (!source_.readiness || version == ready_) return {};
@@ -107,9 +107,9 @@ class SyncedMachine final : public services::rollout::Machine {
     if (!values) return Failure(values.error());
     const auto files = source_.prepare(*std::move(values));
     if (!files) return Failure(files.error());
-    if (const auto fault = sync_.fault_of_templates(*files); fault && !is_to_blame(version, *fault)) {
-      if (std::exchange(awaited_, fault->cause) != fault->cause) sync_.publish_refusal(fault->cause);
-      return Failure(*fault);
+    if (const auto error = sync_.validate_templates(*files); error && !is_to_blame(version, *error)) {
+      if (std::exchange(awaited_, error->cause) != error->cause) sync_.publish_refusal(error->cause);
+      return Failure(*error);
     }
     awaited_.clear();
     if (is_trial) log("it is this member's turn to try version " + version);
@@ -123,7 +123,7 @@ class SyncedMachine final : public services::rollout::Machine {
     const SyncHeartbeat heartbeat(client_, source_, sync_);
     sync_.try_again();
   }
-  std::string error() const override { return sync_.fault(); }
+  std::string error() const override { return sync_.error(); }
 
   bool has_fallback() const override { return sync_.dir().has_fallback(); }
   void keep_as_fallback() override { sync_.dir().keep_as_fallback(); }
@@ -134,8 +134,8 @@ class SyncedMachine final : public services::rollout::Machine {
 
  private:
   // Templates that have passed their stages only lack something, such as a service that is still to be registered.
-  bool is_to_blame(const std::string& version, const Error& fault) const {
-    if (fault.code == Errc::unreachable) return false;
+  bool is_to_blame(const std::string& version, const Error& error) const {
+    if (error.code == Errc::unreachable) return false;
     const auto all = client_.call(api::kListRollouts, {source_.prefix});
     return !all || all->rollouts.empty() || all->rollouts.front().good != version;
   }
@@ -234,7 +234,7 @@ Result<Files> await_last_good(const ApiClient& client, const StagedSource& sourc
     if (readiness.waits_for.empty()) return values;
     if (std::chrono::steady_clock::now() - began > (readiness.is_stuck ? kStuckMax : kDownloadMax))
       return fail(Errc::timed_out, readiness.waits_for, "try again later");
-    if (told != readiness.waits_for) sync.complain(readiness.waits_for);
+    if (told != readiness.waits_for) sync.print_message(readiness.waits_for);
     told = readiness.waits_for;
   } while (!interrupts.wait(kStepPauseMs));
   return fail(Errc::wrong_state, "interrupted; the directory stays as it is");
@@ -244,7 +244,7 @@ Result<Files> await_last_good(const ApiClient& client, const StagedSource& sourc
 
 int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& sync,
                const console::Interrupts& interrupts, Terminal& terminal) {
-  const auto soak = agent::parse_duration(options.soak);
+  const auto soak = base::parse_duration(options.soak);
   if (!soak)
     return wrong_usage(terminal, source.command, "\"" + options.soak + "\" is not a duration",
                        "write for example --soak 30s");
@@ -278,7 +278,7 @@ int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& 
     has_begun = has_begun || task;
     const Result<bool> has_worked = task ? follower.on_task(clock.now().steady, *task) : Failure(task.error());
     const std::string error = has_worked ? "" : describe(has_worked.error());
-    if (!error.empty() && error != told) sync.complain("waiting: " + error);
+    if (!error.empty() && error != told) sync.print_message("waiting: " + error);
     told = error;
     sync.tell_ready();
     const bool has_more_to_do = has_worked && *has_worked;
@@ -299,7 +299,8 @@ int fetch_last_good(const SyncOptions& options, const StagedSource& source, DirS
   if (!client) return report(terminal, source.command, client.error());
   const auto values = await_last_good(*client, source, sync, interrupts);
   if (!interrupts.wait(0) && !sync.dir().present().empty() && is_first_version_unproven(*client, source)) {
-    sync.complain("no version has succeeded yet (see `hearsay rollout status`), so the directory keeps its files");
+    sync.print_message(
+        "no version has succeeded yet (see `hearsay rollout status`), so the directory keeps its files");
     return kDone;
   }
   const auto files = values ? source.prepare(*values) : values;
@@ -312,7 +313,7 @@ int fetch_last_good(const SyncOptions& options, const StagedSource& source, DirS
       saved ? *saved : "", source.prefix, services::rollout::version_of({values->begin(), values->end()}));
   if (saved && *saved == memory) return kDone;
   if (const auto written = disk::replace_file(memory_path(sync), memory, "directory"); !written)
-    sync.complain(describe(written.error()));
+    sync.print_message(describe(written.error()));
   return kDone;
 }
 

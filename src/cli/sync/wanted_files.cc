@@ -5,7 +5,7 @@
 namespace hearsay::cli {
 namespace {
 
-std::string fault_of_path(std::string_view path) {
+std::string validate_path(std::string_view path) {
   constexpr std::size_t kNameBytesMax = 255;
   if (path.starts_with("..")) return "names that begin with \"..\" are not files of the directory";
   while (true) {
@@ -22,9 +22,9 @@ std::string fault_of_path(std::string_view path) {
 
 void WantedFiles::change(FileChanges changes) {
   while (!changes.empty()) {
-    auto one = changes.extract(changes.begin());
-    std::string& path = one.key();
-    std::optional<std::string>& value = one.mapped();
+    auto change = changes.extract(changes.begin());
+    std::string& path = change.key();
+    std::optional<std::string>& value = change.mapped();
     if (const auto file = files_.find(path); file != files_.end()) take_out(file);
     left_out_.erase(path);
     // Consul's web page and clients write an empty key "sites/" for a folder. We make the folder with its first
@@ -34,28 +34,28 @@ void WantedFiles::change(FileChanges changes) {
   }
 }
 
-FileFaults WantedFiles::admit(const std::function<std::string(const std::string& name)>& obstacle) {
+FileErrors WantedFiles::admit(const std::function<std::string(const std::string& name)>& conflict_at) {
   if (!changed_) {
     left_out_.merge(files_);
     directories_.clear();
   }
-  FileFaults faults;
+  FileErrors errors;
   std::string name;
   std::string in_the_way;  // of `name`
   for (auto next = left_out_.begin(); next != left_out_.end();) {
     const std::string& path = next->first;
-    std::string fault = fault_of_path(path);
-    for (std::size_t end = path.find('/'); fault.empty() && end != std::string::npos;
+    std::string error = validate_path(path);
+    for (std::size_t end = path.find('/'); error.empty() && end != std::string::npos;
          end = path.find('/', end + 1)) {
       if (files_.contains(path.substr(0, end)))
-        fault = "\"" + path.substr(0, end) + "\" is a file, so nothing can be below it";
+        error = "\"" + path.substr(0, end) + "\" is a file, so nothing can be below it";
     }
-    if (fault.empty() && first_part(path) != name) {
+    if (error.empty() && first_part(path) != name) {
       name = first_part(path);
-      in_the_way = obstacle(name);
+      in_the_way = conflict_at(name);
     }
-    if (!fault.empty() || !in_the_way.empty()) {
-      faults[path] = fault.empty() ? in_the_way : fault;
+    if (!error.empty() || !in_the_way.empty()) {
+      errors[path] = error.empty() ? in_the_way : error;
       ++next;
       continue;
     }
@@ -66,7 +66,7 @@ FileFaults WantedFiles::admit(const std::function<std::string(const std::string&
     if (changed_) changed_->insert(path);
     files_.insert(files_.end(), left_out_.extract(next++));
   }
-  return faults;
+  return errors;
 }
 
 Files::node_type WantedFiles::take_out(Files::iterator file) {

@@ -16,7 +16,7 @@ using Files = std::map<std::string, std::string>;
 // None: the file is deleted.
 using FileChanges = std::map<std::string, std::optional<std::string>>;
 // Why some paths cannot be files, by path.
-using FileFaults = std::map<std::string, std::string>;
+using FileErrors = std::map<std::string, std::string>;
 using FilePaths = std::set<std::string>;
 
 // "a" of "a/b/c".
@@ -32,8 +32,8 @@ class WantedFiles {
   // New values count after admit().
   void change(FileChanges changes);
   // Leaves out paths that lead out of the directory or through another file, and those for whose first part
-  // `obstacle` returns a reason. It looks at them again next time. Without changed() it looks at all paths.
-  FileFaults admit(const std::function<std::string(const std::string& name)>& obstacle);
+  // `conflict_at` returns a reason. It looks at them again next time. Without changed() it looks at all paths.
+  FileErrors admit(const std::function<std::string(const std::string& name)>& conflict_at);
 
   const Files& files() const { return files_; }
   // Those that contain files, without the top one.

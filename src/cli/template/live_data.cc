@@ -155,7 +155,7 @@ Result<SharedTemplateAnswer> LiveTemplateData::ask(const TemplateQuestion& quest
 
 bool LiveTemplateData::may_have_changed() const {
   return std::ranges::any_of(known_,
-                             [](const auto& one) { return one.second.watch && one.second.watch->has_news; });
+                             [](const auto& entry) { return entry.second.watch && entry.second.watch->has_news; });
 }
 
 bool LiveTemplateData::take_lost_stream() {
@@ -167,12 +167,12 @@ bool LiveTemplateData::take_lost_stream() {
 bool LiveTemplateData::forget_changed() {
   bool has_changed = false;
   for (auto next = known_.begin(); next != known_.end();) {
-    const auto one = next++;
-    Known& known = one->second;
+    const auto current = next++;
+    Known& known = current->second;
     if (!known.watch || !known.watch->has_news.exchange(false)) continue;
     const bool was_asked_since_last_news = known.answer.has_value();
     known.answer.reset();
-    if (!was_asked_since_last_news) known_.erase(one);
+    if (!was_asked_since_last_news) known_.erase(current);
     has_changed = true;
   }
   return has_changed;

@@ -65,13 +65,13 @@ class TemplateRenderer {
     const TemplateItem* item = nullptr;
     bool is_first = false;
     bool is_last = false;
-    std::optional<Error> fault{};  // why this item must be left out
+    std::optional<Error> error{};  // why this item must be left out
   };
 
   Result<void> write_nodes(const std::vector<TemplateNode>& nodes) {
     for (const TemplateNode& node : nodes) {
       if (++steps_ > kRenderStepsMax || out_.text.size() > kRenderedBytesMax)
-        return template_fault(path_, node.line, "the file would be too large", "is there a list within a list?");
+        return template_error(path_, node.line, "the file would be too large", "is there a list within a list?");
       if (auto written = write_node(node); !written) return written;
     }
     return {};
@@ -135,14 +135,14 @@ class TemplateRenderer {
     }
     const std::string what = node.text + (node.global ? "" : " of " + positions_[node.depth].item->label);
     const bool may_be_raw = node.global || node.text == "value";
-    Result<void> fault =
-        !value ? template_fault(path_, node.line, what + " is missing or empty",
+    Result<void> error =
+        !value ? template_error(path_, node.line, what + " is missing or empty",
                                 "if it is optional, put it into {{#" + node.text + "}}...{{/" + node.text + "}}")
-               : template_fault(path_, node.line, what + " has other characters than letters, digits and ._-:/@+",
+               : template_error(path_, node.line, what + " has other characters than letters, digits and ._-:/@+",
                                 may_be_raw ? "if you trust all who may set it, write {{{" + node.text + "}}}"
                                            : "correct it on its member");
-    if (node.global) return fault;
-    positions_[node.depth].fault = fault.error();
+    if (node.global) return error;
+    positions_[node.depth].error = error.error();
     return {};
   }
 
@@ -160,7 +160,7 @@ class TemplateRenderer {
     if (!answer) return Failure(answer.error());
     const bool is_optional = parsed_.optional_lists.contains(name.question);
     if (!(*answer)->is_known && !is_optional) {
-      return template_fault(
+      return template_error(
           path_, node.line, "no member has registered the service " + name.question.name,
           "check its name, or say with {{^" + node.text + "}}...{{/" + node.text + "}} what to write without it");
     }
@@ -172,7 +172,7 @@ class TemplateRenderer {
     if (node.type == Type::inverted) return items.empty() ? write_children(node) : Result<void>();
     if (items.empty() && !is_optional) {
       warnings_.insert(
-          describe(template_fault(path_, node.line, "the list " + node.text + " is empty",
+          describe(template_error(path_, node.line, "the list " + node.text + " is empty",
                                   "check its name, or add a section {{^" + node.text + "}} for that case")
                        .error));
     }
@@ -192,16 +192,16 @@ class TemplateRenderer {
   // Returns the items that could be written. If none could, the mistake is probably in the template.
   Result<Items> write_items(const TemplateNode& node, const Items& items) {
     Items usable;
-    std::vector<Error> faults;
+    std::vector<Error> errors;
     for (const TemplateItem* item : items) {
       positions_.push_back({item, item == items.front(), item == items.back()});
       if (auto written = write_children(node); !written) return Failure(written.error());
-      const std::optional<Error>& fault = positions_.back().fault;
-      fault ? faults.push_back(*fault) : usable.push_back(item);
+      const std::optional<Error>& error = positions_.back().error;
+      error ? errors.push_back(*error) : usable.push_back(item);
       positions_.pop_back();
     }
-    if (usable.empty() && !faults.empty()) return Failure(faults.front());
-    for (const Error& fault : faults) warnings_.insert(fault.cause + ", so that one is left out; " + fault.cure);
+    if (usable.empty() && !errors.empty()) return Failure(errors.front());
+    for (const Error& error : errors) warnings_.insert(error.cause + ", so that one is left out; " + error.cure);
     return usable;
   }
 

@@ -43,6 +43,13 @@ TEST_F(TemplateTest, lists_values_and_conditions) {
   EXPECT_EQ(render("{{=<% %>=}}\n{{<%self.tags.dc%>}}"), "{{eu}}");
 }
 
+TEST_F(TemplateTest, the_position_is_found_in_each_message_of_the_mustache_parser) {
+  EXPECT_EQ(render("\n{{members"), "error: t:2: unclosed tag");
+  EXPECT_EQ(render("\n{{=x=}}"), "error: t:2: invalid set delimiter tag");
+  EXPECT_EQ(render("\n{{/members}}"), "error: t:2: unopened section \"members\"");
+  EXPECT_EQ(render("\n{{#a at 0}}"), "error: t:2: unclosed section \"a at 0\"");
+}
+
 TEST_F(TemplateTest, a_mistake_is_named_with_its_line_even_where_nothing_is_written_today) {
   EXPECT_EQ(render("\n{{#members}}{{prot}}{{/members}}"), "error: t:2: the name \"prot\" is unknown");
   EXPECT_EQ(render("\n\n{{#members}}"), "error: t:3: unclosed section \"members\"");

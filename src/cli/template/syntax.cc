@@ -29,6 +29,21 @@ std::size_t count_sections(std::string_view text) {
   return count;
 }
 
+struct MustacheError {
+  std::string cause;
+  std::size_t position = 0;
+};
+
+// The library reports the position only in its message: "Unclosed tag at 12". REQUIRES: `message` is not empty.
+MustacheError parse_mustache_error(std::string message) {
+  constexpr std::string_view kBeforePosition = " at ";
+  message[0] = static_cast<char>(std::tolower(message[0]));
+  const std::size_t at = message.rfind(kBeforePosition);
+  if (at == std::string::npos) return {message};
+  return {message.substr(0, at),
+          base::to_number<std::size_t>(message.substr(at + kBeforePosition.size())).value_or(0)};
+}
+
 class TemplateChecker {
  public:
   TemplateChecker(const std::string& path, const std::string& text) : path_(path) {
@@ -36,12 +51,8 @@ class TemplateChecker {
       line_ends_.push_back(end);
   }
 
-  // The library's message ends with " at " and a position.
-  Failure<Error> syntax_fault(const std::string& message) const {
-    const std::size_t at = message.rfind(" at ");
-    std::string cause = message.substr(0, at);
-    cause[0] = static_cast<char>(std::tolower(cause[0]));
-    return template_fault(path_, line_at(base::to_number<std::size_t>(message.substr(at + 4)).value_or(0)), cause,
+  Failure<Error> syntax_error(const MustacheError& error) const {
+    return template_error(path_, line_at(error.position), error.cause,
                           "a value is {{name}}, and a section is {{#name}}...{{/name}}");
   }
 
@@ -50,10 +61,10 @@ class TemplateChecker {
       const auto type = type_of(child);
       const std::size_t line = line_at(child.position);
       if (!type)
-        return template_fault(path_, line, "templates cannot include each other",
+        return template_error(path_, line, "templates cannot include each other",
                               "use {{{keys.KEY}}} for plain text");
       if (depth > kTemplateDepthMax)
-        return template_fault(path_, line, "its sections are nested too deeply", "use at most 32 levels");
+        return template_error(path_, line, "its sections are nested too deeply", "use at most 32 levels");
       TemplateNode& node =
           nodes.emplace_back(TemplateNode{*type, child.is_text() ? child.text : child.tag.name, line});
       if (child.is_text() || *type == Type::comment) continue;
@@ -105,7 +116,7 @@ class TemplateChecker {
     }
     if (!node.global) return resolve_field(node, is_section);
     if (node.is_list() && (!is_section || node.equals)) {
-      return template_fault(path_, node.line, node.text + " is a list",
+      return template_error(path_, node.line, node.text + " is a list",
                             "write {{#" + node.text + "}}...{{/" + node.text + "}}");
     }
     if (node.type == Type::inverted) optional_lists.insert(node.global->question);
@@ -117,14 +128,14 @@ class TemplateChecker {
     for (node.depth = lists_.size(); node.depth-- > 0;) {
       if (!is_position && !is_field_of(lists_[node.depth], node.text)) continue;
       if (node.type != Type::raw || lists_[node.depth] == Kind::keys) return {};
-      return template_fault(path_, node.line, "with three braces, another member could add anything to the file",
+      return template_error(path_, node.line, "with three braces, another member could add anything to the file",
                             "write {{" + node.text + "}}");
     }
     std::vector<std::string> known;
     for (const std::string_view field : fields_of_items(lists_.empty() ? Kind::self : lists_.back()))
       known.push_back((lists_.empty() ? "self." : "") + std::string(field) + (field.ends_with('.') ? "NAME" : ""));
     if (lists_.empty()) known.insert(known.begin(), {"services.NAME", "members", "members:TAG=VALUE", "keys.KEY"});
-    return template_fault(path_, node.line, "the name \"" + node.text + "\" is unknown",
+    return template_error(path_, node.line, "the name \"" + node.text + "\" is unknown",
                           "here you can use " + base::in_words(known));
   }
 
@@ -135,7 +146,7 @@ class TemplateChecker {
 
 }  // namespace
 
-Failure<Error> template_fault(const std::string& path, std::size_t line, const std::string& cause,
+Failure<Error> template_error(const std::string& path, std::size_t line, const std::string& cause,
                               std::string cure) {
   return fail(Errc::invalid_config, path + ":" + std::to_string(line) + ": " + cause, std::move(cure));
 }
@@ -144,16 +155,16 @@ Result<ParsedTemplate> parse_template(const std::string& path, std::string text)
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
   if (text.find('\0') != std::string::npos)
-    return template_fault(path, 1, "it is UTF-16, or not text", "save it as UTF-8");
+    return template_error(path, 1, "it is UTF-16, or not text", "save it as UTF-8");
   if (text.size() > kTemplateBytesMax || count_sections(text) > kTemplateSectionsMax)
-    return template_fault(path, 1, "it has more than 256 KiB or 2,000 sections", "split it");
+    return template_error(path, 1, "it has more than 256 KiB or 2,000 sections", "split it");
   mustache::context<std::string> no_data;
   mustache::context_internal<std::string> state(no_data);
   MustacheComponent root;
   std::string message;
   const mustache::parser<std::string> parser(text, state, root, message);
   TemplateChecker checker(path, text);
-  if (!message.empty()) return checker.syntax_fault(message);
+  if (!message.empty()) return checker.syntax_error(parse_mustache_error(message));
   ParsedTemplate parsed;
   if (auto added = checker.add_children(root, parsed.nodes, 0); !added) return Failure(added.error());
   parsed.optional_lists = std::move(checker.optional_lists);

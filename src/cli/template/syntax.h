@@ -28,7 +28,7 @@ struct ParsedTemplate {
 };
 
 // A mistake in the template at this path.
-Failure<Error> template_fault(const std::string& path, std::size_t line, const std::string& cause,
+Failure<Error> template_error(const std::string& path, std::size_t line, const std::string& cause,
                               std::string cure);
 // Errors: invalid_config.
 Result<ParsedTemplate> parse_template(const std::string& path, std::string text);

@@ -72,10 +72,10 @@ Files sources_of_version(Files rendered) {
   return rendered;
 }
 
-bool has_same_output(Files one, Files other) {
-  one.erase(std::string(kTemplatesFile));
-  other.erase(std::string(kTemplatesFile));
-  return one == other;
+bool has_same_output(Files first, Files second) {
+  first.erase(std::string(kTemplatesFile));
+  second.erase(std::string(kTemplatesFile));
+  return first == second;
 }
 
 }  // namespace hearsay::cli

@@ -22,6 +22,6 @@ RenderedVersion render_version(const Files& sources, const std::string& prefix, 
 // The reverse.
 Files sources_of_version(Files rendered);
 // Whether programs would read the same.
-bool has_same_output(Files one, Files other);
+bool has_same_output(Files first, Files second);
 
 }  // namespace hearsay::cli

@@ -48,9 +48,11 @@ int run_token_list(const ApiClient& client, const ClientOptions& options, Termin
     roles.add(std::move(row));
   }
   Table tokens({"ID", "Role", "Created", "Description"});
-  for (const api::Token& one : answer->tokens)
-    tokens.add(
-        {{printable(one.id)}, {printable(one.role)}, {printable(one.created)}, {printable(one.description)}});
+  for (const api::Token& token : answer->tokens)
+    tokens.add({{printable(token.id)},
+                {printable(token.role)},
+                {printable(token.created)},
+                {printable(token.description)}});
   terminal.out(answer->roles.empty() ? "This agent's configuration has no [[access_role]].\n"
                                      : roles.render(terminal) + "\n");
   terminal.out(answer->tokens.empty() ? "It has no created tokens.\n" : tokens.render(terminal));

@@ -24,7 +24,8 @@ class ScreenSignals {
   ScreenSignals() {
     sigset_t wanted;
     sigemptyset(&wanted);
-    for (const int one : {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP, SIGCONT, SIGWINCH}) sigaddset(&wanted, one);
+    for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP, SIGCONT, SIGWINCH})
+      sigaddset(&wanted, number);
     pthread_sigmask(SIG_BLOCK, &wanted, &before_);
     fd_ = ::signalfd(-1, &wanted, SFD_CLOEXEC | SFD_NONBLOCK);
   }
@@ -61,11 +62,11 @@ class ScreenSignals {
 
 // False: the command ends.
 bool take_screen_signals(const ScreenSignals& signals, top::Screen& screen) {
-  while (const int one = signals.next()) {
-    if (one == SIGTSTP) {
+  while (const int number = signals.next()) {
+    if (number == SIGTSTP) {
       screen.release();
       ScreenSignals::suspend();
-    } else if (one != SIGCONT && one != SIGWINCH) {
+    } else if (number != SIGCONT && number != SIGWINCH) {
       return false;
     }
     screen.renew();

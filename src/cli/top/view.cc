@@ -249,12 +249,12 @@ std::vector<Line> View::lines(std::size_t width, std::size_t height) {
   const Picture& picture = *picture_;
   std::vector<Line> out;
   std::vector<Cell> sentence = sentence_cells(picture.summary);
-  if (picture.trouble) {
-    add_wrapped(word_cells("Trying again: " + picture.trouble->cause, Style::bad), width, out);
+  if (picture.error) {
+    add_wrapped(word_cells("Trying again: " + picture.error->cause, Style::bad), width, out);
     for (Cell& part : sentence) part.style = Style::dim;
   }
   add_wrapped(sentence, width, out);
-  out.push_back({{{std::string(picture.trouble ? "as last seen by " : "as seen by ") +
+  out.push_back({{{std::string(picture.error ? "as last seen by " : "as seen by ") +
                        printable(picture.summary.seen_by) + " at " + clock_of(picture.summary.at) + " UTC",
                    Style::dim}}});
   out.emplace_back();

@@ -27,7 +27,7 @@ class View {
  private:
   struct Row {
     std::string name;
-    int urgency = 0;  // trouble is lowest
+    int urgency = 0;  // the most urgent is lowest
     std::int64_t age_ms = 0;
     std::vector<Cell> cells;
   };

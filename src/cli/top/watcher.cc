@@ -79,7 +79,7 @@ void Watcher::run(Picture picture) {
     lock.unlock();
     if (member.empty()) {
       const auto done = refresh(client_, picture, false);
-      picture.trouble = done ? std::nullopt : std::optional(done.error());
+      picture.error = done ? std::nullopt : std::optional(done.error());
     } else {
       const auto why = client_.call(api::kExplainMember, {member});
       picture.explained = member;

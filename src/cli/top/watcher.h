@@ -19,7 +19,7 @@ struct Picture {
   std::vector<api::TimelineNotice> notices;  // the latest, oldest first
   std::string last_id;                       // of the timeline
   unsigned members_reused = 0;               // times since they were fetched
-  std::optional<Error> trouble;              // why all this is old
+  std::optional<Error> error;                // why all this is old
   std::string explained;                     // the member that `cause` is about
   std::string cause;
 };

@@ -4,15 +4,15 @@
 #include <cstring>
 #include <map>
 
-#include "agent/text.h"
 #include "agent/version.h"
+#include "base/duration_text.h"
 #include "experiments/cluster/cluster_report.h"
+#include "experiments/cluster/timeline.h"
 #include "experiments/epidemic/theory.h"
 #include "experiments/plan/fault_words.h"
 #include "experiments/plan/figures.h"
 #include "experiments/report/page.h"
 #include "experiments/report/svg.h"
-#include "experiments/cluster/timeline.h"
 #include "sim/measure/measure.h"
 
 namespace hearsay::experiments {
@@ -27,7 +27,7 @@ std::string number(const std::optional<double>& value, int decimals) {
   return value ? short_number(*value, decimals) : "–";
 }
 
-std::string seconds_text(const std::optional<Duration>& time) {
+std::string time_or_dash(const std::optional<Duration>& time) {
   return time ? short_number(seconds_of(*time), 2) + " s" : "–";
 }
 
@@ -91,7 +91,7 @@ class Report {
     const std::string words = plural(plan_.nodes, "node") + ": " +
                               (plan_.config.family == Family::swim ? swim_words() : heartbeat_words()) + " " +
                               network_words() + " The clock starts when all have joined and runs for " +
-                              agent::duration_text(plan_.duration) + ". Seed " + std::to_string(plan_.seed) + ".";
+                              base::duration_text(plan_.duration) + ". Seed " + std::to_string(plan_.seed) + ".";
     std::string out = "<h2>What was asked</h2>\n<p>" + html_text(words) + "</p>\n";
     if (plan_.faults.empty()) {
       out += "<p>Nothing goes wrong.</p>\n";
@@ -109,7 +109,7 @@ class Report {
 
   std::string swim_words() const {
     const SwimConfig& swim = plan_.config.swim;
-    const auto text = [](Duration time) { return agent::duration_text(time); };
+    const auto text = [](Duration time) { return base::duration_text(time); };
     return "a probe every " + text(swim.probe_interval) + ", an answer within " + text(swim.probe_timeout) + ", " +
            plural(swim.indirect_probes, "helper") + "; gossip to " + std::to_string(swim.gossip_fanout) +
            " every " + text(swim.gossip_interval) + "; whole tables every " + text(swim.push_pull_interval) +
@@ -119,7 +119,7 @@ class Report {
 
   std::string heartbeat_words() const {
     const HeartbeatConfig& heartbeat = plan_.config.heartbeat;
-    const auto text = [](Duration time) { return agent::duration_text(time); };
+    const auto text = [](Duration time) { return base::duration_text(time); };
     std::string words = "each raises its counter every " + text(heartbeat.interval) +
                         (backs_off(heartbeat) ? " to " + text(heartbeat.interval_max) : "") + " and contacts " +
                         plural(heartbeat.fanout, "other") + " (" + name_of(heartbeat.mode) + "); ";
@@ -149,9 +149,9 @@ class Report {
 
   std::string network_words() const {
     const auto& network = plan_.network;
-    std::string words = "Packets take " + agent::duration_text(network.latency);
+    std::string words = "Packets take " + base::duration_text(network.latency);
     if (network.jitter > Duration{}) {
-      words += " to " + agent::duration_text(network.latency + network.jitter);
+      words += " to " + base::duration_text(network.latency + network.jitter);
     }
     if (network.sigma > 0) words += " (log-normal, sigma " + short_number(network.sigma) + ")";
     const auto share = [&](double value, const char* what) {
@@ -290,9 +290,9 @@ class Report {
       const auto cell = [&](const std::string& text) { out += "<td class=\"n\">" + text + "</td>"; };
       out += "<tr><td>n" + std::to_string(item.place) + "</td><td>" + html_text(name(item)) + "</td>";
       cell(short_number(seconds_of(item.at), 1) + " s");
-      for (const double share : {0.0, 0.5, 0.9, 0.99}) cell(seconds_text(sim::quantile(item.times, share)));
+      for (const double share : {0.0, 0.5, 0.9, 0.99}) cell(time_or_dash(sim::quantile(item.times, share)));
       const bool complete = item.times.size() >= item.observers;
-      cell(complete ? seconds_text(sim::quantile(item.times, 1)) : "not all");
+      cell(complete ? time_or_dash(sim::quantile(item.times, 1)) : "not all");
       cell(std::to_string(item.times.size()) + " of " + std::to_string(item.observers));
       out += "</tr>\n";
     }
@@ -493,7 +493,7 @@ class Report {
       out += std::string("<tr><td>") + what + "</td><td class=\"n\">" + std::to_string(quality.mistakes) +
              "</td><td class=\"n\">" + std::to_string(quality.unfinished) + "</td><td class=\"n\">" +
              (quality.mistakes > 0 ? number(quality.duration_s(), 2) + " s" : "–") + "</td><td class=\"n\">" +
-             seconds_text(sim::quantile(quality.durations, 1)) + "</td><td class=\"n\">" +
+             time_or_dash(sim::quantile(quality.durations, 1)) + "</td><td class=\"n\">" +
              (recurrence ? short_number(*recurrence / 3600, 2) + " h" : "–") + "</td><td class=\"n\">" +
              short_number(quality.accuracy() * 100, 6) + " %</td></tr>\n";
     };

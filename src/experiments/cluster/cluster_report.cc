@@ -7,7 +7,7 @@
 #include <cmath>
 #include <cstdio>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "experiments/plan/figures.h"
 #include "experiments/report/svg.h"
 
@@ -69,7 +69,7 @@ std::string joined_when(const ClusterRun& run) {
   if (run.plan.joined) return "from the start";
   if (run.report.settled) return "after " + short_number(seconds_of(run.report.settle_time), 1) + " s";
   if (run.report.interrupted) return "not yet when it was interrupted";
-  return "not within " + agent::duration_text(run.plan.settle_max);
+  return "not within " + base::duration_text(run.plan.settle_max);
 }
 
 std::string hash_text(std::uint64_t value) {

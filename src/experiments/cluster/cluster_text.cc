@@ -1,7 +1,7 @@
 // The tables of `hearsay sim cluster` for people at a terminal.
 #include <algorithm>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "experiments/cluster/cluster_report.h"
 #include "experiments/plan/figures.h"
 #include "experiments/report/numbers.h"
@@ -195,8 +195,8 @@ class TextPage {
 
   void print_traffic() {
     const bool part = report_.counted_from > Duration{} || report_.counted_until < report_.measured;
-    title("traffic of one node, sent" + (part ? ", from " + agent::duration_text(report_.counted_from) + " to " +
-                                                    agent::duration_text(report_.counted_until)
+    title("traffic of one node, sent" + (part ? ", from " + base::duration_text(report_.counted_from) + " to " +
+                                                    base::duration_text(report_.counted_until)
                                               : std::string()));
     const double datagrams = report_.rate(Count::datagram_bytes_out);
     const double streams = report_.rate(Count::stream_bytes_out);

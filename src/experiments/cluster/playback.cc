@@ -117,8 +117,9 @@ void Playback::add(Duration at, boost::json::object notice) {
 std::string Playback::html(const ClusterRun& run) const {
   boost::json::array members;
   for (sim::Place place = 0; place < sim::nodes_in_all(run.plan); ++place) {
-    const auto zone = std::ranges::find_if(
-        run.plan.zones, [place](const sim::Zone& one) { return place >= one.first && place <= one.last; });
+    const auto zone = std::ranges::find_if(run.plan.zones, [place](const sim::Zone& candidate) {
+      return place >= candidate.first && place <= candidate.last;
+    });
     members.push_back(
         boost::json::object{{"name", sim::name_of(place)},
                             {"addr", to_string(sim::address_of(place))},

@@ -28,21 +28,21 @@ std::string_view name_of(Pattern pattern) {
 
 std::string_view name_of(Job job) { return job == Job::update ? "update" : "heartbeats"; }
 
-std::string_view name_of(Trouble trouble) {
-  switch (trouble) {
-    case Trouble::none:
+std::string_view name_of(Fault fault) {
+  switch (fault) {
+    case Fault::none:
       return "none";
-    case Trouble::loss:
+    case Fault::loss:
       return "loss";
-    case Trouble::key:
+    case Fault::key:
       return "key_node_dead";
-    case Trouble::one:
+    case Fault::one:
       return "one_dead";
-    case Trouble::one_in_100:
+    case Fault::one_in_100:
       return "1_percent_dead";
-    case Trouble::one_in_20:
+    case Fault::one_in_20:
       return "5_percent_dead";
-    case Trouble::one_in_10:
+    case Fault::one_in_10:
       return "10_percent_dead";
   }
   return {};
@@ -62,10 +62,10 @@ std::vector<Error> validate(const Comparison& comparison) {
   settings.mode = Mode::push;
   settings.stop = Stop::budget;
   settings.copies = comparison.copies;
-  auto faults = validate(settings);
+  auto errors = validate(settings);
   const auto outside = [&](const char* what, std::uint32_t value, std::uint32_t low, std::uint32_t high) {
     if (value >= low && value <= high) return;
-    faults.push_back({Errc::invalid_argument, std::string(what) + " is " + std::to_string(value),
+    errors.push_back({Errc::invalid_argument, std::string(what) + " is " + std::to_string(value),
                       "give " + std::to_string(low) + " to " + std::to_string(high)});
   };
   outside("--degree", comparison.degree, 1, kFanoutMax);
@@ -75,15 +75,15 @@ std::vector<Error> validate(const Comparison& comparison) {
   } else if (comparison.nodes == 2) {
     outside("--nodes", comparison.nodes, 3, kComparedNodesMax);  // with one dead node, two must be left
   }
-  return faults;
+  return errors;
 }
 
-PatternTrial run_pattern(const Comparison& comparison, Job job, Pattern pattern, Trouble trouble,
+PatternTrial run_pattern(const Comparison& comparison, Job job, Pattern pattern, Fault fault,
                          std::uint64_t number) {
   std::string stream(name_of(job));
-  for (const auto name : {name_of(pattern), name_of(trouble)}) stream += " " + std::string(name);
+  for (const auto name : {name_of(pattern), name_of(fault)}) stream += " " + std::string(name);
   Draw draw(base::Rng(comparison.seed).fork(stream + " " + std::to_string(number)));
-  Traffic traffic(comparison, pattern, trouble, draw);
+  Traffic traffic(comparison, pattern, fault, draw);
   return job == Job::update ? run_update(comparison, pattern, traffic, draw)
                             : run_heartbeats(comparison, pattern, traffic, draw);
 }

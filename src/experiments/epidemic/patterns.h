@@ -1,5 +1,5 @@
 // Compares ways to bring news to all nodes: directly, through a hub, along a tree, by gossip. The news is one
-// update, or one period in which all must hear of all (heartbeats), with different kinds of trouble.
+// update, or one period in which all must hear of all (heartbeats), with different kinds of faults.
 //
 // The model has rounds. A message takes one round, and so does a call with its answer. Lost messages are not sent
 // again, and no node knows yet who has died. This is the critical moment: a pattern that must be rebuilt first has
@@ -34,7 +34,7 @@ namespace hearsay::epidemic {
 
 enum class Pattern : std::uint8_t { direct, hub, tree, tree_repair, push, pull, push_pull };
 enum class Job : std::uint8_t { update, heartbeats };
-enum class Trouble : std::uint8_t {
+enum class Fault : std::uint8_t {
   none,
   loss,  // of each message, with Comparison::loss
   key,   // the hub, or the root of the tree, is dead; in other patterns, any one node
@@ -46,8 +46,8 @@ enum class Trouble : std::uint8_t {
 
 inline constexpr std::array kPatterns{Pattern::direct, Pattern::hub,  Pattern::tree,     Pattern::tree_repair,
                                       Pattern::push,   Pattern::pull, Pattern::push_pull};
-inline constexpr std::array kTroubles{Trouble::none,       Trouble::loss,      Trouble::key,      Trouble::one,
-                                      Trouble::one_in_100, Trouble::one_in_20, Trouble::one_in_10};
+inline constexpr std::array kFaults{Fault::none,       Fault::loss,      Fault::key,      Fault::one,
+                                    Fault::one_in_100, Fault::one_in_20, Fault::one_in_10};
 
 inline constexpr std::uint32_t kHeaderBytes = 28;  // IP and UDP, of each message
 inline constexpr std::uint32_t kEntryBytes = 16;   // a heartbeat, a question, an announcement: a name and a version
@@ -62,17 +62,17 @@ struct Comparison {
   std::uint32_t degree = 4;    // of the tree; 1 .. kFanoutMax
   std::uint32_t bytes = 100;   // of the update, without kHeaderBytes; 1 .. 65,000
   std::uint32_t copies = 16;   // that a node sends with `push`
-  double loss = 0.05;          // of Trouble::loss
+  double loss = 0.05;          // of Fault::loss
   std::uint64_t seed = 1;
 };
 
 std::string_view name_of(Pattern pattern);
 std::string_view name_of(Job job);
-std::string_view name_of(Trouble trouble);
+std::string_view name_of(Fault fault);
 bool has_key(Pattern pattern);
 bool does(Pattern pattern, Job job);
 
-// All faults at once; empty when the comparison is sound.
+// All errors at once; empty when the comparison is sound.
 std::vector<Error> validate(const Comparison& comparison);
 
 struct PatternTrial {
@@ -86,7 +86,6 @@ struct PatternTrial {
 };
 
 // REQUIRES: validate(comparison) found nothing; does(pattern, job); heartbeats: at most kHeartbeatNodesMax nodes.
-PatternTrial run_pattern(const Comparison& comparison, Job job, Pattern pattern, Trouble trouble,
-                         std::uint64_t number);
+PatternTrial run_pattern(const Comparison& comparison, Job job, Pattern pattern, Fault fault, std::uint64_t number);
 
 }  // namespace hearsay::epidemic

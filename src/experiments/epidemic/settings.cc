@@ -47,40 +47,40 @@ std::optional<Timing> parse_timing(std::string_view text) { return find_in(kTimi
 std::optional<Stop> parse_stop(std::string_view text) { return find_in(kStops, text); }
 
 std::vector<Error> validate(const Settings& settings) {
-  std::vector<Error> faults;
-  const auto fault = [&](std::string cause, std::string cure) {
-    faults.push_back({Errc::invalid_argument, std::move(cause), std::move(cure)});
+  std::vector<Error> errors;
+  const auto add_error = [&](std::string cause, std::string cure) {
+    errors.push_back({Errc::invalid_argument, std::move(cause), std::move(cure)});
   };
   const auto outside = [&](const char* what, std::uint64_t value, std::uint64_t low, std::uint64_t high) {
     if (value >= low && value <= high) return false;
-    fault(std::string(what) + " is " + std::to_string(value),
-          "give " + std::to_string(low) + " to " + std::to_string(high));
+    add_error(std::string(what) + " is " + std::to_string(value),
+              "give " + std::to_string(low) + " to " + std::to_string(high));
     return true;
   };
   const bool nodes_wrong = outside("--nodes", settings.nodes, 2, kNodesMax);
   if (!outside("--fanout", settings.fanout, 1, kFanoutMax) && !nodes_wrong &&
       settings.fanout > settings.nodes - 1) {
-    fault("--fanout is " + std::to_string(settings.fanout) + ", but each of " + std::to_string(settings.nodes) +
-              " nodes has only " + std::to_string(settings.nodes - 1) + " others to call",
-          "give a smaller --fanout or more --nodes");
+    add_error("--fanout is " + std::to_string(settings.fanout) + ", but each of " + std::to_string(settings.nodes) +
+                  " nodes has only " + std::to_string(settings.nodes - 1) + " others to call",
+              "give a smaller --fanout or more --nodes");
   }
   if (!(settings.loss >= 0 && settings.loss <= kLossMax)) {
-    fault("--loss is out of range", "give a probability from 0 to 0.9; at 1 nothing would ever arrive");
+    add_error("--loss is out of range", "give a probability from 0 to 0.9; at 1 nothing would ever arrive");
   }
   if (settings.copies) outside("--copies", *settings.copies, 1, kCopiesMax);
   if (settings.trials) outside("--trials", *settings.trials, 1, kTrialsMax);
   if (settings.copies && (settings.stop == Stop::forever || settings.stop == Stop::die)) {
-    fault("--copies means nothing with --stop " + std::string(name_of(settings.stop)),
-          "leave it out, or choose --stop counter, coin, budget or median");
+    add_error("--copies means nothing with --stop " + std::string(name_of(settings.stop)),
+              "leave it out, or choose --stop counter, coin, budget or median");
   }
   if (!settings.feedback && settings.stop != Stop::counter && settings.stop != Stop::coin) {
-    fault("--blind means nothing with --stop " + std::string(name_of(settings.stop)),
-          "leave it out, or choose --stop counter or coin");
+    add_error("--blind means nothing with --stop " + std::string(name_of(settings.stop)),
+              "leave it out, or choose --stop counter or coin");
   }
   if (settings.stop == Stop::median && settings.mode != Mode::push_pull) {
-    fault("--stop median is a rule for push-pull only", "add --mode push-pull");
+    add_error("--stop median is a rule for push-pull only", "add --mode push-pull");
   }
-  return faults;
+  return errors;
 }
 
 std::uint32_t copies_of(const Settings& settings) {

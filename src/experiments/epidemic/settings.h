@@ -63,7 +63,7 @@ std::optional<Mode> parse_mode(std::string_view text);
 std::optional<Timing> parse_timing(std::string_view text);
 std::optional<Stop> parse_stop(std::string_view text);
 
-// All faults at once; empty when the settings are sound.
+// All errors at once; empty when the settings are sound.
 std::vector<Error> validate(const Settings& settings);
 
 // `copies`, or the rule's default: budget 4 * ceil(log10(nodes + 1)) as memberlist, median 2, counter and coin 3.

@@ -17,28 +17,28 @@ TEST(Settings, words_are_read_as_they_are_written) {
   EXPECT_EQ(parse_stop(""), std::nullopt);
 }
 
-TEST(Settings, what_is_impossible_is_refused_with_all_faults) {
+TEST(Settings, what_is_impossible_is_refused_with_all_errors) {
   EXPECT_TRUE(validate(Settings{}).empty());
   Settings settings;
-  const auto faults = [&] { return validate(settings).size(); };
+  const auto errors = [&] { return validate(settings).size(); };
   settings.nodes = 1;
-  EXPECT_EQ(faults(), 1u);
+  EXPECT_EQ(errors(), 1u);
   settings.nodes = kNodesMax + 1;
-  EXPECT_EQ(faults(), 1u);
+  EXPECT_EQ(errors(), 1u);
   settings.nodes = 3;
   settings.fanout = 3;  // of two others
-  EXPECT_EQ(faults(), 1u);
+  EXPECT_EQ(errors(), 1u);
   settings.fanout = 2;
-  EXPECT_EQ(faults(), 0u);
+  EXPECT_EQ(errors(), 0u);
   settings.loss = 1;
   settings.copies = 0;
   settings.stop = Stop::coin;
   settings.trials = 0;
-  EXPECT_EQ(faults(), 3u);
+  EXPECT_EQ(errors(), 3u);
   settings = {};
   settings.copies = 4;
   settings.feedback = false;
-  EXPECT_EQ(faults(), 2u);
+  EXPECT_EQ(errors(), 2u);
   settings = {};
   settings.stop = Stop::median;
   EXPECT_THAT(validate(settings).at(0).cure, testing::HasSubstr("push-pull"));

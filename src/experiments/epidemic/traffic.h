@@ -12,18 +12,18 @@ namespace hearsay::epidemic {
 
 class Traffic {
  public:
-  Traffic(const Comparison& comparison, Pattern pattern, Trouble trouble, Draw& draw)
+  Traffic(const Comparison& comparison, Pattern pattern, Fault fault, Draw& draw)
       : draw_(draw),
-        loss_(trouble == Trouble::loss ? loss_threshold(comparison.loss) : 0),
+        loss_(fault == Fault::loss ? loss_threshold(comparison.loss) : 0),
         dead_(comparison.nodes),
         messages_(comparison.nodes),
         bytes_(comparison.nodes) {
-    if (trouble == Trouble::key && has_key(pattern)) {
+    if (fault == Fault::key && has_key(pattern)) {
       dead_[0] = true;
       living_ = comparison.nodes - 1;
       return;
     }
-    living_ = comparison.nodes - deaths_of(comparison.nodes, trouble);
+    living_ = comparison.nodes - deaths_of(comparison.nodes, fault);
     for (std::uint32_t left = comparison.nodes - living_; left > 0;) {
       const std::uint32_t node = draw_.below(comparison.nodes);
       if (dead_[node]) continue;
@@ -65,13 +65,13 @@ class Traffic {
 
  private:
   // At least one, but two stay alive.
-  static std::uint32_t deaths_of(std::uint32_t nodes, Trouble trouble) {
+  static std::uint32_t deaths_of(std::uint32_t nodes, Fault fault) {
     const auto one_in = [&](std::uint32_t n) { return std::max(1u, (nodes + n / 2) / n); };
     std::uint32_t deaths = 0;
-    if (trouble == Trouble::key || trouble == Trouble::one) deaths = 1;
-    if (trouble == Trouble::one_in_100) deaths = one_in(100);
-    if (trouble == Trouble::one_in_20) deaths = one_in(20);
-    if (trouble == Trouble::one_in_10) deaths = one_in(10);
+    if (fault == Fault::key || fault == Fault::one) deaths = 1;
+    if (fault == Fault::one_in_100) deaths = one_in(100);
+    if (fault == Fault::one_in_20) deaths = one_in(20);
+    if (fault == Fault::one_in_10) deaths = one_in(10);
     return deaths;
   }
 

@@ -13,7 +13,7 @@
 namespace hearsay::experiments {
 namespace {
 
-int number_in(const char* variable, int otherwise) {
+int env_number(const char* variable, int otherwise) {
   const char* text = std::getenv(variable);
   return text == nullptr || *text == '\0' ? otherwise : std::atoi(text);
 }
@@ -31,23 +31,23 @@ bool is_srun_without_mpi() {
 RankPlace rank_place() {
   RankPlace place;
   if (is_set("OMPI_COMM_WORLD_SIZE")) {  // Open MPI's mpirun
-    place = {number_in("OMPI_COMM_WORLD_RANK", 0), number_in("OMPI_COMM_WORLD_SIZE", 1),
-             number_in("OMPI_COMM_WORLD_LOCAL_SIZE", 1)};
+    place = {env_number("OMPI_COMM_WORLD_RANK", 0), env_number("OMPI_COMM_WORLD_SIZE", 1),
+             env_number("OMPI_COMM_WORLD_LOCAL_SIZE", 1)};
   } else if (is_set("PMI_SIZE") || is_set("MPI_LOCALNRANKS")) {  // that of MPICH and its kin, and srun --mpi=pmi2
-    const int here = number_in("MPI_LOCALNRANKS", 1);
-    place = {number_in("PMI_RANK", number_in("MPI_LOCALRANKID", 0)), number_in("PMI_SIZE", here), here};
+    const int here = env_number("MPI_LOCALNRANKS", 1);
+    place = {env_number("PMI_RANK", env_number("MPI_LOCALRANKID", 0)), env_number("PMI_SIZE", here), here};
   } else if (is_set("SLURM_STEP_ID")) {
     // srun. A batch script has SLURM_NTASKS, too, and is one process. Of "2(x3),1" processes the first machine
     // counts.
-    place = {number_in("SLURM_PROCID", 0), number_in("SLURM_STEP_NUM_TASKS", number_in("SLURM_NTASKS", 1)),
-             number_in("SLURM_STEP_TASKS_PER_NODE", 1)};
+    place = {env_number("SLURM_PROCID", 0), env_number("SLURM_STEP_NUM_TASKS", env_number("SLURM_NTASKS", 1)),
+             env_number("SLURM_STEP_TASKS_PER_NODE", 1)};
   }
   place.size = std::max(1, place.size);
   place.here = std::clamp(place.here, 1, place.size);
   return place;
 }
 
-std::optional<Error> fault_of_ranks(const RankPlace& started, int joined, std::string_view library) {
+std::optional<Error> validate_ranks(const RankPlace& started, int joined, std::string_view library) {
   if (joined == started.size) return std::nullopt;
   return Error{
       Errc::not_found,
@@ -69,7 +69,7 @@ Result<std::unique_ptr<Ranks>> Ranks::join() {
   std::error_code error;
   const auto program = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
   constexpr const char* kName = "hearsay-mpi.so";
-  std::string fault = "there is no " + std::string(kName) + " beside the program or in " HEARSAY_PLUGIN_DIR;
+  std::string cause = "there is no " + std::string(kName) + " beside the program or in " HEARSAY_PLUGIN_DIR;
   // In the build tree; in an installed tree, wherever it was moved; where it was installed.
   for (const auto& path : {program / kName, program / ".." / HEARSAY_PLUGIN_SUBDIR / kName,
                            std::filesystem::path(HEARSAY_PLUGIN_DIR) / kName}) {
@@ -77,21 +77,21 @@ Result<std::unique_ptr<Ranks>> Ranks::join() {
     // Open MPI loads parts of its own, which look for its symbols among all that are known.
     void* plugin = ::dlopen(path.c_str(), RTLD_NOW | RTLD_GLOBAL);
     if (plugin == nullptr) {
-      fault = ::dlerror();
+      cause = ::dlerror();
       break;
     }
     const auto begin = reinterpret_cast<decltype(&hearsay_mpi_begin)>(::dlsym(plugin, "hearsay_mpi_begin"));
     const HearsayRanks* ranks = begin == nullptr ? nullptr : begin();
     if (ranks != nullptr && ranks->version == mpi::kRanksVersion) {
-      auto wrong = fault_of_ranks(started, ranks->size, ranks->library);
+      auto wrong = validate_ranks(started, ranks->size, ranks->library);
       if (!wrong) return std::unique_ptr<Ranks>(new Ranks(*ranks));
       ranks->finish();
       return Failure(*std::move(wrong));
     }
-    fault = path.string() + " is of another version of hearsay, or MPI does not start";
+    cause = path.string() + " is of another version of hearsay, or MPI does not start";
     break;
   }
-  return fail(Errc::not_found, "several processes were started together, and they cannot find each other: " + fault,
+  return fail(Errc::not_found, "several processes were started together, and they cannot find each other: " + cause,
               "build with Open MPI installed (cmake -DHEARSAY_MPI=ON), or run it without mpirun");
 }
 

@@ -22,7 +22,7 @@ struct RankPlace {
 RankPlace rank_place();
 
 // An error if MPI connected fewer processes (`joined`) than were started. `library` names the MPI of the plugin.
-std::optional<Error> fault_of_ranks(const RankPlace& started, int joined, std::string_view library);
+std::optional<Error> validate_ranks(const RankPlace& started, int joined, std::string_view library);
 
 class Ranks {
  public:

@@ -44,12 +44,12 @@ TEST(RankPlace, a_batch_script_is_one_process_and_mpirun_knows_better_than_what_
 }
 
 TEST(RankPlace, processes_that_mpi_did_not_connect_are_told_why) {
-  EXPECT_FALSE(fault_of_ranks({0, 4, 2}, 4, "Open MPI v4.1.4"));
-  const auto fault = fault_of_ranks({0, 4, 2}, 1, "Open MPI v4.1.4");
-  ASSERT_TRUE(fault);
-  EXPECT_THAT(fault->cause, HasSubstr("4 processes were started together, and MPI has connected 1: "));
-  EXPECT_THAT(fault->cause, HasSubstr("Open MPI v4.1.4"));
-  EXPECT_THAT(fault->cure, HasSubstr("srun --mpi=pmix"));
+  EXPECT_FALSE(validate_ranks({0, 4, 2}, 4, "Open MPI v4.1.4"));
+  const auto error = validate_ranks({0, 4, 2}, 1, "Open MPI v4.1.4");
+  ASSERT_TRUE(error);
+  EXPECT_THAT(error->cause, HasSubstr("4 processes were started together, and MPI has connected 1: "));
+  EXPECT_THAT(error->cause, HasSubstr("Open MPI v4.1.4"));
+  EXPECT_THAT(error->cure, HasSubstr("srun --mpi=pmix"));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <limits>
 
+#include "base/words.h"
 #include "experiments/plan/figures.h"
 
 namespace hearsay::experiments {
@@ -34,7 +35,7 @@ std::optional<Bound> read_bound(std::string text) {
   for (const Sign& sign : kSigns) {
     if (!text.starts_with(sign.text)) continue;
     bound.compare = sign.compare;
-    text = trimmed(text.substr(sign.text.size()));
+    text = std::string(base::trim(text.substr(sign.text.size())));
     break;
   }
   const bool yes = text == "true";
@@ -71,10 +72,10 @@ bool holds_all(const std::vector<Bound>& bounds, double value) {
 // Can any figure meet these bounds? If so, one of these candidates does.
 bool is_possible(const std::vector<Bound>& bounds, double figure_max) {
   std::vector<double> candidates{0, figure_max};
-  for (const Bound& one : bounds) {
-    candidates.push_back(one.value);
-    candidates.push_back(std::nextafter(one.value, -std::numeric_limits<double>::infinity()));
-    candidates.push_back(std::nextafter(one.value, std::numeric_limits<double>::infinity()));
+  for (const Bound& bound : bounds) {
+    candidates.push_back(bound.value);
+    candidates.push_back(std::nextafter(bound.value, -std::numeric_limits<double>::infinity()));
+    candidates.push_back(std::nextafter(bound.value, std::numeric_limits<double>::infinity()));
   }
   return std::ranges::any_of(
       candidates, [&](double value) { return value >= 0 && value <= figure_max && holds_all(bounds, value); });
@@ -90,13 +91,13 @@ bool Expectation::holds(const std::optional<double>& value) const {
   return value && holds_all(bounds, rounded_figure(*value));
 }
 
-Complaint read_expectation(const Given& given, Expectation& into) {
+MaybeError read_expectation(const Given& given, Expectation& into) {
   Expectation read;
   read.figure = given.key.substr(kPrefix.size());
   read.where = given.where;
-  if (auto wrong = complaint_about_figure(read.figure)) return wrong;
+  if (auto wrong = validate_figure(read.figure)) return wrong;
   const auto* text = std::get_if<std::string>(&given.value);
-  read.limit = text != nullptr ? trimmed(*text) : value_text(given);
+  read.limit = text != nullptr ? std::string(base::trim(*text)) : value_text(given);
   if (read.limit.find_first_of("<>=") != 0) read.limit.insert(0, "= ");
   for (const auto& part : split(read.limit, ',')) {
     const auto bound = read_bound(part);
@@ -105,21 +106,21 @@ Complaint read_expectation(const Given& given, Expectation& into) {
   }
   const bool share = is_share(read.figure);
   if (!is_possible(read.bounds, share ? 1 : std::numeric_limits<double>::max())) {
-    return agent::Complaint{"no run can keep to " + value_text(given),
-                            share ? "this figure is 0 to 1" : "no figure is negative, and all limits must hold"};
+    return agent::ValueError{"no run can keep to " + value_text(given),
+                             share ? "this figure is 0 to 1" : "no figure is negative, and all limits must hold"};
   }
   into = std::move(read);
   return std::nullopt;
 }
 
-Complaint complaint_about_plan(const Expectation& expectation, const sim::ClusterPlan& plan) {
+MaybeError validate_against_plan(const Expectation& expectation, const sim::ClusterPlan& plan) {
   using What = sim::Fault::What;
   const std::string& figure = expectation.figure;
   const auto has = [&](auto... kinds) {
     return std::ranges::any_of(plan.faults, [&](const sim::Fault& f) { return ((f.what == kinds) || ...); });
   };
   const auto none = [](const char* what, const char* cure) {
-    return agent::Complaint{std::string("it has no value in this plan: nobody ") + what, cure};
+    return agent::ValueError{std::string("it has no value in this plan: nobody ") + what, cure};
   };
   if (!figure.ends_with("_s")) return std::nullopt;
   if ((figure.starts_with("detection.") || figure.starts_with("suspicion.")) &&
@@ -139,9 +140,9 @@ std::vector<Verdict> judge(const std::vector<Expectation>& expectations, const s
   std::vector<Verdict> verdicts;
   if (expectations.empty()) return verdicts;
   const auto figures = run_figures(report);
-  for (const Expectation& one : expectations) {
-    const auto found = std::ranges::find(figures, one.figure, &sim::Figure::name);
-    verdicts.push_back({one, found->value, one.holds(found->value)});
+  for (const Expectation& expectation : expectations) {
+    const auto found = std::ranges::find(figures, expectation.figure, &sim::Figure::name);
+    verdicts.push_back({expectation, found->value, expectation.holds(found->value)});
   }
   if (!report.settled && std::ranges::count(expectations, "settled", &Expectation::figure) == 0) {
     const Expectation formed{"settled", "= true (the nodes form a cluster)", {}, expectations.front().where};

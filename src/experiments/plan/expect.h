@@ -32,10 +32,10 @@ struct Expectation {
   bool holds(const std::optional<double>& value) const;
 };
 
-// Reads the value of "expect.NAME". Complains if there is no such figure, or if no run could meet the limit.
-Complaint read_expectation(const agent::Given& given, Expectation& into);
+// Reads the value of "expect.NAME". Returns an error if there is no such figure, or if no run could meet the limit.
+MaybeError read_expectation(const agent::Given& given, Expectation& into);
 // Why the figure can have no value in a run of this plan.
-Complaint complaint_about_plan(const Expectation& expectation, const sim::ClusterPlan& plan);
+MaybeError validate_against_plan(const Expectation& expectation, const sim::ClusterPlan& plan);
 
 struct Verdict {
   Expectation expectation;

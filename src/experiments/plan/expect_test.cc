@@ -26,10 +26,10 @@ std::string refusal(const std::string& figure, Value value) {
   return wrong ? wrong->cause + "; " + wrong->cure : "";
 }
 
-std::vector<std::string> faults_of(std::string_view toml) {
+std::vector<std::string> errors_of(std::string_view toml) {
   std::vector<std::string> out;
   auto values = read_plan_text(toml, "p.toml");
-  for (const auto& fault : make_plan(values.values).faults) out.push_back(describe(fault));
+  for (const auto& error : make_plan(values.values).errors) out.push_back(describe(error));
   return out;
 }
 
@@ -41,10 +41,10 @@ TEST(Expect, a_limit_says_what_a_figure_may_be) {
   for (const Case& c :
        {Case{"<= 15", 15, 15.001}, Case{">=15", 15, 14.999}, Case{"< 15", 14.999, 15}, Case{"> 15", 15.001, 15},
         Case{"= 15", 15, 14}, Case{"15", 15, 16}, Case{">= 5, < 9", 5, 9}, Case{">= 5, < 9", 8.9, 4.9}}) {
-    const auto one = expect("detection.all_s", std::string(c.limit));
-    EXPECT_TRUE(one.holds(c.in)) << c.limit;
-    EXPECT_FALSE(one.holds(c.out)) << c.limit;
-    EXPECT_FALSE(one.holds(std::nullopt)) << "not all found it, so there is no such time";
+    const auto expectation = expect("detection.all_s", std::string(c.limit));
+    EXPECT_TRUE(expectation.holds(c.in)) << c.limit;
+    EXPECT_FALSE(expectation.holds(c.out)) << c.limit;
+    EXPECT_FALSE(expectation.holds(std::nullopt)) << "not all found it, so there is no such time";
   }
   EXPECT_TRUE(expect("false_deaths", std::int64_t{0}).holds(0));
   EXPECT_FALSE(expect("false_deaths", std::int64_t{0}).holds(1));
@@ -68,17 +68,17 @@ TEST(Expect, what_no_run_could_keep_to_is_refused) {
   EXPECT_EQ(refusal("quality.failed.query_accuracy", std::string("> 0.999, <= 1")), "");
 }
 
-TEST(Expect, faults_of_a_file_name_line_and_key) {
+TEST(Expect, errors_of_a_file_name_line_and_key) {
   EXPECT_THAT(
-      faults_of("[expect]\nfalse_deaths = 0\ndetection.al_s = \"<= 15\"\n"),
+      errors_of("[expect]\nfalse_deaths = 0\ndetection.al_s = \"<= 15\"\n"),
       ElementsAre("p.toml:3: expect.detection.al_s: there is no such figure; did you mean detection.all_s?"));
   EXPECT_THAT(
-      faults_of("[expect]\n\"detection.all_s\" = \"<= 15\"\n"),
+      errors_of("[expect]\n\"detection.all_s\" = \"<= 15\"\n"),
       ElementsAre("p.toml:2: expect.detection.all_s: it has no value in this plan: nobody crashes for ever; "
                   "add a fault with what = \"crash\", or leave it out"));
-  EXPECT_THAT(faults_of("[expect]\ndissemination.p99_s = \"<= 2\"\n"),
+  EXPECT_THAT(errors_of("[expect]\ndissemination.p99_s = \"<= 2\"\n"),
               ElementsAre(HasSubstr("p.toml:2: expect.dissemination.p99_s: it has no value")));
-  EXPECT_THAT(faults_of("expect = 3\n"), ElementsAre(HasSubstr("p.toml:1: expect: there is no such key")));
+  EXPECT_THAT(errors_of("expect = 3\n"), ElementsAre(HasSubstr("p.toml:1: expect: there is no such key")));
 }
 
 TEST(Expect, the_words_of_a_command_line_replace_the_limit_of_the_file) {

@@ -3,7 +3,7 @@
 #include <charconv>
 #include <cstdlib>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 
 namespace hearsay::experiments {
 
@@ -57,7 +57,7 @@ bool read_extra(Extra extra, const std::string& text, sim::Fault& fault) {
     fault.ppm = ppm.value_or(0);
     return ppm.has_value();
   }
-  const auto amount = extra == Extra::by ? parse_leap(text) : agent::parse_duration(text);
+  const auto amount = extra == Extra::by ? parse_leap(text) : base::parse_duration(text);
   fault.amount = amount.value_or(Duration{});
   return amount.has_value();
 }
@@ -71,11 +71,11 @@ std::optional<sim::Fault> parse_fault_at(sim::Fault::What what, const std::strin
   // Most faults have no duration or must have one, so that a typing mistake does not make them last forever.
   const bool ends = plus != std::string::npos;
   if (kind.lasts != Lasts::may && ends != (kind.lasts == Lasts::must)) return std::nullopt;
-  const auto when = agent::parse_duration(text.substr(at + 1, plus == std::string::npos ? plus : plus - at - 1));
+  const auto when = base::parse_duration(text.substr(at + 1, plus == std::string::npos ? plus : plus - at - 1));
   if (!when) return std::nullopt;
   fault.at = *when;
   if (plus != std::string::npos) {
-    const auto lasts = agent::parse_duration(text.substr(plus + 1));
+    const auto lasts = base::parse_duration(text.substr(plus + 1));
     if (!lasts || *lasts <= Duration{}) return std::nullopt;
     fault.lasts = *lasts;
   }
@@ -118,13 +118,13 @@ std::string fault_text(const sim::Fault& fault) {
       out = std::to_string(fault.count);
       break;
   }
-  out += "@" + agent::duration_text(fault.at);
+  out += "@" + base::duration_text(fault.at);
   const bool ends = kind.lasts == Lasts::must || (kind.lasts == Lasts::may && fault.lasts > Duration{});
-  if (ends) out += "+" + agent::duration_text(fault.lasts);
+  if (ends) out += "+" + base::duration_text(fault.lasts);
   if (kind.extra == Extra::ppm) {
     out += "/" + std::to_string(fault.ppm) + "ppm";
   } else if (kind.extra != Extra::none) {
-    out += "/" + agent::duration_text(fault.amount);
+    out += "/" + base::duration_text(fault.amount);
   }
   return out;
 }
@@ -144,7 +144,7 @@ std::string fault_example(sim::Fault::What what) {
 
 std::optional<Duration> parse_leap(std::string_view text) {
   const bool back = text.starts_with('-');
-  const auto length = agent::parse_duration(back ? text.substr(1) : text);
+  const auto length = base::parse_duration(back ? text.substr(1) : text);
   if (!length) return std::nullopt;
   return back ? -*length : *length;
 }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "agent/text.h"
+#include "base/words.h"
 #include "experiments/plan/fault_words.h"
 
 namespace hearsay::experiments {
@@ -34,16 +34,16 @@ const std::vector<std::string>& run_shares() {
   return names;
 }
 
-std::optional<agent::Complaint> complaint_about_figure(const std::string& name) {
+std::optional<agent::ValueError> validate_figure(const std::string& name) {
   const auto& names = run_figure_names();
   if (std::ranges::count(names, name) > 0) return std::nullopt;
   const std::vector<std::string_view> known(names.begin(), names.end());
-  const auto near = agent::closest(name, known);
-  return agent::Complaint{"there is no such figure",
-                          near.empty()
-                              ? "`hearsay sim cluster --format json` has them all by their paths, but for what "
-                                "a run takes on this machine"
-                              : "did you mean " + std::string(near) + "?"};
+  const auto near = base::closest(name, known);
+  return agent::ValueError{"there is no such figure",
+                           near.empty()
+                               ? "`hearsay sim cluster --format json` has them all by their paths, but for what "
+                                 "a run takes on this machine"
+                               : "did you mean " + std::string(near) + "?"};
 }
 
 double rounded_figure(double value) {

@@ -19,7 +19,7 @@ const std::vector<std::string>& run_figure_names();
 const std::vector<std::string>& run_shares();
 
 // Why there is no figure of this name, with the nearest name; none if there is one.
-std::optional<agent::Complaint> complaint_about_figure(const std::string& name);
+std::optional<agent::ValueError> validate_figure(const std::string& name);
 
 // As printed in JSON and CSV. Virtual time is exact to the nanosecond, but readers need fewer digits.
 double rounded_figure(double value);

@@ -5,19 +5,10 @@
 #include <fstream>
 #include <sstream>
 
+#include "runtime/disk/kernel_file.h"
+
 namespace hearsay::experiments {
 namespace {
-
-// The number after a word in a file of words and numbers; without a word, the first number.
-std::optional<double> number_in(const std::string& path, const std::string& after = "") {
-  std::ifstream file(path);
-  double number = 0;
-  if (after.empty()) return file >> number ? std::optional(number) : std::nullopt;
-  for (std::string word; file >> word;) {
-    if (word == after) return file >> number ? std::optional(number) : std::nullopt;
-  }
-  return std::nullopt;
-}
 
 // The file names in the two versions of control groups.
 struct Files {
@@ -35,10 +26,11 @@ constexpr Files kFirst{"/sys/fs/cgroup/memory", "memory.limit_in_bytes", "memory
 void apply_groups(const std::string& top, std::string group, const Files& files, std::optional<double>& least) {
   for (;;) {
     const std::string folder = top + group + "/";
-    const auto limit = number_in(folder + files.limit);  // "max" is no number
-    const auto used = number_in(folder + files.used);
+    const auto limit = disk::number_in<double>(folder + files.limit);  // "max" is no number
+    const auto used = disk::number_in<double>(folder + files.used);
     if (limit && used) {
-      const double kept = *used - std::min(*used, number_in(folder + "memory.stat", files.cache).value_or(0));
+      const double kept =
+          *used - std::min(*used, disk::number_in<double>(folder + "memory.stat", files.cache).value_or(0));
       const double left = std::max(0.0, *limit - kept);
       least = std::min(least.value_or(left), left);
     }
@@ -58,7 +50,7 @@ double cluster_bytes(const sim::ClusterPlan& plan) {
 }
 
 std::optional<double> available_memory(const std::string& root) {
-  std::optional<double> least = number_in(root + "/proc/meminfo", "MemAvailable:");
+  std::optional<double> least = disk::number_in<double>(root + "/proc/meminfo", "MemAvailable:");
   if (least) *least *= 1024;
   std::ifstream groups(root + "/proc/self/cgroup");
   for (std::string line; std::getline(groups, line);) {  // "0::/user.slice" or "4:memory:/user"

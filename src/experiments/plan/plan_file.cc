@@ -4,11 +4,11 @@
 #include <functional>
 
 #include "agent/config/settings.h"
-#include "agent/text.h"
 #include "experiments/plan/figures.h"
 #include "experiments/plan/memory.h"
 #include "experiments/plan/plan_parts.h"
 #include "experiments/sweep/sweep_table.h"
+#include "settings/setting.h"
 
 namespace hearsay::experiments {
 
@@ -19,82 +19,64 @@ using agent::Given;
 
 struct Key {
   std::string_view key;
-  std::string_view kind;
-  std::function<Complaint(sim::ClusterPlan&, const Given&)> read;
+  std::function<MaybeError(sim::ClusterPlan&, const Given&)> read;
 };
+
+template <class T>
+Key plan_row(std::string_view key, T sim::ClusterPlan::*member, MaybeError (*read)(const Given&, T&)) {
+  return {key, [=](sim::ClusterPlan& plan, const Given& given) { return read(given, plan.*member); }};
+}
+
+template <class T, class Network>
+Key network_row(std::string_view key, T Network::*member, MaybeError (*read)(const Given&, T&)) {
+  return {key, [=](sim::ClusterPlan& plan, const Given& given) { return read(given, plan.network.*member); }};
+}
 
 const std::vector<Key>& keys() {
   using sim::ClusterPlan;
+  using Network = decltype(ClusterPlan::network);
   static const std::vector<Key> all{
-      {"cluster.nodes", "a whole number, 2 to 20000",
-       [](ClusterPlan& plan, const Given& given) { return read_count(given, plan.nodes); }},
-      {"cluster.joined", "true or false",
-       [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.joined); }},
-      {"cluster.zoned", "true or false",
-       [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.zoned); }},
-      {"cluster.data_dirs", "true or false",
-       [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.data_dirs); }},
-      {"cluster.identities", "true or false",
-       [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.identities); }},
-      {"cluster.thief", "true or false",
-       [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.thief); }},
-      {"cluster.limited_roles", "true or false",
-       [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.limited_roles); }},
-      {"cluster.disk_delay", kDurationKind,
-       [](ClusterPlan& plan, const Given& given) { return read_duration(given, plan.disk_delay); }},
-      {"cluster.voters", kCountKind,
-       [](ClusterPlan& plan, const Given& given) { return read_count(given, plan.voters); }},
-      {"cluster.services", kCountKind,
-       [](ClusterPlan& plan, const Given& given) { return read_count(given, plan.services); }},
-      {"cluster.seed", "a whole number",
-       [](ClusterPlan& plan, const Given& given) { return read_count(given, plan.seed); }},
-      {"cluster.for", kDurationKind,
-       [](ClusterPlan& plan, const Given& given) { return read_duration(given, plan.duration); }},
-      {"cluster.settle_max", kDurationKind,
-       [](ClusterPlan& plan, const Given& given) { return read_duration(given, plan.settle_max); }},
-      {"cluster.patience", kDurationKind,
-       [](ClusterPlan& plan, const Given& given) { return read_duration(given, plan.patience); }},
-      {"cluster.tape", "a node, by its number",
+      plan_row("cluster.nodes", &ClusterPlan::nodes, read_count),
+      plan_row("cluster.joined", &ClusterPlan::joined, read_flag),
+      plan_row("cluster.zoned", &ClusterPlan::zoned, read_flag),
+      plan_row("cluster.data_dirs", &ClusterPlan::data_dirs, read_flag),
+      plan_row("cluster.identities", &ClusterPlan::identities, read_flag),
+      plan_row("cluster.thief", &ClusterPlan::thief, read_flag),
+      plan_row("cluster.limited_roles", &ClusterPlan::limited_roles, read_flag),
+      plan_row("cluster.disk_delay", &ClusterPlan::disk_delay, read_duration),
+      plan_row("cluster.voters", &ClusterPlan::voters, read_count),
+      plan_row("cluster.services", &ClusterPlan::services, read_count),
+      plan_row("cluster.ephemeral", &ClusterPlan::ephemeral, read_count),
+      plan_row("cluster.seed", &ClusterPlan::seed, read_count),
+      plan_row("cluster.for", &ClusterPlan::duration, read_duration),
+      plan_row("cluster.settle_max", &ClusterPlan::settle_max, read_duration),
+      plan_row("cluster.patience", &ClusterPlan::patience, read_duration),
+      {"cluster.tape",
        [](ClusterPlan& plan, const Given& given) { return read_count(given, plan.taped.emplace()); }},
-      {"measure.from", kDurationKind,
-       [](ClusterPlan& plan, const Given& given) { return read_duration(given, plan.count_from); }},
-      {"measure.until", kDurationKind,
+      plan_row("measure.from", &ClusterPlan::count_from, read_duration),
+      {"measure.until",
        [](ClusterPlan& plan, const Given& given) { return read_duration(given, plan.count_until.emplace()); }},
-      {"network.latency", kDurationKind,
-       [](ClusterPlan& plan, const Given& given) { return read_duration(given, plan.network.latency); }},
-      {"network.jitter", kDurationKind,
-       [](ClusterPlan& plan, const Given& given) { return read_duration(given, plan.network.jitter); }},
-      {"network.sigma", "a number, 0 to 3",
-       [](ClusterPlan& plan, const Given& given) { return read_number(given, plan.network.sigma); }},
-      {"network.loss", kShareKind,
-       [](ClusterPlan& plan, const Given& given) { return read_share(given, plan.network.loss); }},
-      {"network.duplicate", kShareKind,
-       [](ClusterPlan& plan, const Given& given) { return read_share(given, plan.network.duplicate); }},
-      {"network.reorder", kShareKind,
-       [](ClusterPlan& plan, const Given& given) { return read_share(given, plan.network.reorder); }},
-      {"network.reorder_by", kDurationKind,
-       [](ClusterPlan& plan, const Given& given) { return read_duration(given, plan.network.reorder_by); }},
-      {"network.corrupt", kShareKind,
-       [](ClusterPlan& plan, const Given& given) { return read_share(given, plan.network.corrupt); }},
-      {"network.bandwidth", "bytes per second, a whole number; 0 for no limit",
-       [](ClusterPlan& plan, const Given& given) { return read_count(given, plan.network.bandwidth); }},
-      {"network.queue_bytes", kCountKind,
-       [](ClusterPlan& plan, const Given& given) { return read_count(given, plan.network.queue_bytes); }},
-      {"network.mtu_bytes", kCountKind,
-       [](ClusterPlan& plan, const Given& given) { return read_count(given, plan.network.mtu_bytes); }},
-      {"network.refuse", kShareKind,
-       [](ClusterPlan& plan, const Given& given) { return read_share(given, plan.network.refuse); }},
-      {"network.reset", kShareKind,
-       [](ClusterPlan& plan, const Given& given) { return read_share(given, plan.network.reset); }},
-      {"network.stall", kShareKind,
-       [](ClusterPlan& plan, const Given& given) { return read_share(given, plan.network.stall); }},
+      network_row("network.latency", &Network::latency, read_duration),
+      network_row("network.jitter", &Network::jitter, read_duration),
+      network_row("network.sigma", &Network::sigma, read_number),
+      network_row("network.loss", &Network::loss, read_share),
+      network_row("network.duplicate", &Network::duplicate, read_share),
+      network_row("network.reorder", &Network::reorder, read_share),
+      network_row("network.reorder_by", &Network::reorder_by, read_duration),
+      network_row("network.corrupt", &Network::corrupt, read_share),
+      network_row("network.bandwidth", &Network::bandwidth, read_count),
+      network_row("network.queue_bytes", &Network::queue_bytes, read_count),
+      network_row("network.mtu_bytes", &Network::mtu_bytes, read_count),
+      network_row("network.refuse", &Network::refuse, read_share),
+      network_row("network.reset", &Network::reset, read_share),
+      network_row("network.stall", &Network::stall, read_share),
   };
   return all;
 }
 
 const Key* find_key(std::string_view key) {
-  for (const Key& one : keys()) {
-    if (one.key == key || (one.key.substr(0, 8) == "cluster." && one.key.substr(8) == key)) return &one;
+  for (const Key& known : keys()) {
+    if (known.key == key || (known.key.substr(0, 8) == "cluster." && known.key.substr(8) == key)) return &known;
   }
   return nullptr;
 }
@@ -114,15 +96,12 @@ bool is_knob(std::string_view key) {
 }
 
 std::string suggest(std::string_view key) {
-  std::vector<std::string_view> all;
-  for (const Key& one : keys()) all.push_back(one.key);
+  settings::Descriptions all;
+  for (const Key& known : keys()) all.emplace_back().key = known.key;
   for (const auto& setting : agent::all_settings()) {
-    if (is_knob(setting.key)) all.push_back(setting.key);
+    if (is_knob(setting.key)) all.push_back(setting);
   }
-  const std::string_view leaf = key.substr(key.rfind('.') + 1);
-  const auto same_leaf = std::ranges::find_if(
-      all, [&](std::string_view one) { return one != key && one.substr(one.rfind('.') + 1) == leaf; });
-  const std::string_view near = same_leaf != all.end() ? *same_leaf : agent::closest(key, all);
+  const std::string_view near = settings::similar_key(all, key);
   return near.empty() ? "docs/reference/simulator.md lists all keys" : "did you mean " + std::string(near) + "?";
 }
 
@@ -147,15 +126,15 @@ class PlanMaker {
         knobs.push_back(given);
         knobs.back().key = knob;
       } else if (agent::find_setting(given.key) != nullptr) {
-        draft_.fault(given.where, given.key, "no node reads it under virtual time", "leave it out");
+        draft_.add_error(given.where, given.key, "no node reads it under virtual time", "leave it out");
       } else {
-        draft_.fault(given.where, given.key, "there is no such key", suggest(given.key));
+        draft_.add_error(given.where, given.key, "there is no such key", suggest(given.key));
       }
     }
     parts_.end_part();
     read_knobs(knobs, agent_file);
-    if (draft_.faults.empty()) check(memory_bytes);
-    return {std::move(draft_.plan), std::move(draft_.faults), std::move(figures_), std::move(expectations_)};
+    if (draft_.errors.empty()) check(memory_bytes);
+    return {std::move(draft_.plan), std::move(draft_.errors), std::move(figures_), std::move(expectations_)};
   }
 
  private:
@@ -166,8 +145,8 @@ class PlanMaker {
     figures_ = list != nullptr ? *list : text != nullptr ? split(*text, ',') : std::vector<std::string>();
     if (figures_.empty()) draft_.note(given, not_a(given, "a list, such as [\"detection.all_s\", \"agreed\"]"));
     for (const auto& name : figures_) {
-      if (const auto wrong = complaint_about_figure(name)) {
-        draft_.fault(given.where, given.key, "\"" + name + "\": " + wrong->cause, wrong->cure);
+      if (const auto wrong = validate_figure(name)) {
+        draft_.add_error(given.where, given.key, "\"" + name + "\": " + wrong->cause, wrong->cure);
       }
     }
   }
@@ -186,7 +165,7 @@ class PlanMaker {
 
   void read_knobs(const std::vector<Given>& knobs, const std::optional<std::string>& agent_file) {
     auto config = agent_file ? agent::load_config(agent_file, knobs) : agent::load_config_text("", "", knobs);
-    for (auto& wrong : config.faults) draft_.faults.push_back(std::move(wrong));
+    for (auto& wrong : config.errors) draft_.errors.push_back(std::move(wrong));
     draft_.plan.config = std::move(config.config.node);
     draft_.plan.config.crypto = {};  // the trace shows the messages, which encryption would hide
     draft_.plan.config.contact.seeds.clear();
@@ -199,24 +178,26 @@ class PlanMaker {
   void check(std::optional<double> memory_bytes) {
     const auto& plan = draft_.plan;
     parts_.check_zones();
-    for (const Expectation& one : expectations_) {
-      if (auto wrong = complaint_about_plan(one, plan)) {
-        draft_.fault(one.where, "expect." + one.figure, std::move(wrong->cause), std::move(wrong->cure));
+    for (const Expectation& expectation : expectations_) {
+      if (auto wrong = validate_against_plan(expectation, plan)) {
+        draft_.add_error(expectation.where, "expect." + expectation.figure, std::move(wrong->cause),
+                         std::move(wrong->cure));
       }
     }
     const double wanted = cluster_bytes(plan);
     const auto there = memory_bytes ? memory_bytes : available_memory();
     if (there && wanted > *there) {
       const auto place = draft_.places.find("cluster.nodes");
-      draft_.fault(place == draft_.places.end() ? "" : place->second, "cluster.nodes",
-                   std::to_string(sim::nodes_in_all(plan)) + " nodes need about " + gib_text(wanted) + " of memory",
-                   gib_text(*there) + " are free; choose fewer");
+      draft_.add_error(
+          place == draft_.places.end() ? "" : place->second, "cluster.nodes",
+          std::to_string(sim::nodes_in_all(plan)) + " nodes need about " + gib_text(wanted) + " of memory",
+          gib_text(*there) + " are free; choose fewer");
     }
-    for (auto& wrong : sim::faults_of(draft_.plan)) {
+    for (auto& wrong : sim::validate_plan(draft_.plan)) {
       auto place = draft_.places.find(wrong.key);
       if (place == draft_.places.end()) place = draft_.places.find(wrong.key.substr(0, wrong.key.rfind('.')));
-      draft_.fault(place == draft_.places.end() ? "" : place->second, std::move(wrong.key), std::move(wrong.cause),
-                   std::move(wrong.cure));
+      draft_.add_error(place == draft_.places.end() ? "" : place->second, std::move(wrong.key),
+                       std::move(wrong.cause), std::move(wrong.cure));
     }
   }
 
@@ -237,14 +218,14 @@ LoadedPlan load_plan(const PlanSource& source) {
   PlanValues values;
   if (source.file) values = read_plan_file(*source.file);
   LoadedPlan loaded;
-  loaded.faults = std::move(values.faults);
-  if (!loaded.faults.empty()) return loaded;
+  loaded.errors = std::move(values.errors);
+  if (!loaded.errors.empty()) return loaded;
   const auto& words = source.values;
-  SweepOptions unused;  // the table is for another command, but faults in a file are always reported
-  auto faults = take_sweep_table(values.values, words, unused);
+  SweepOptions unused;  // the table is for another command, but errors in a file are always reported
+  auto errors = take_sweep_table(values.values, words, unused);
   values.values.insert(values.values.end(), words.begin(), words.end());
   loaded = make_plan(values.values, source.agent_file);
-  std::ranges::move(faults, std::back_inserter(loaded.faults));
+  std::ranges::move(errors, std::back_inserter(loaded.errors));
   return loaded;
 }
 
@@ -253,12 +234,6 @@ std::string plan_key(const std::string& key) {
   if (key == "cluster.family") return "family";
   const Key* known = find_key(key);
   return known == nullptr ? key : std::string(known->key);
-}
-
-std::vector<std::pair<std::string_view, std::string_view>> plan_keys() {
-  std::vector<std::pair<std::string_view, std::string_view>> all;
-  for (const Key& key : keys()) all.emplace_back(key.key, key.kind);
-  return all;
 }
 
 }  // namespace hearsay::experiments

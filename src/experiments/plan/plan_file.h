@@ -6,8 +6,8 @@
 //   [[link]]                  from = "eu", to = "us", latency = "80ms": zones or nodes, both ways
 //   [[fault]]                 what = "crash", at = "20s", node = 3
 //   [measure]                 from, until: when traffic and counters count; figures: the ones to show
-//   [expect]                  detection.all_s = "<= 15": limits on figures (experiments/expect)
-//   [sweep]                   what `hearsay sim sweep` repeats (experiments/sweep_table)
+//   [expect]                  detection.all_s = "<= 15": limits on figures (experiments/plan/expect)
+//   [sweep]                   what `hearsay sim sweep` repeats (experiments/sweep/sweep_table)
 //   [swim] [serf] [contact]   settings of every node, as in the agent's configuration
 //   [limits], packet_bytes, compression, label
 //
@@ -30,20 +30,20 @@ namespace hearsay::experiments {
 // 3@20s". So may a link, for one direction: key "link", value "0-2:3-9 latency=80ms,loss=0.1".
 struct PlanValues {
   std::vector<agent::Given> values;
-  std::vector<agent::Fault> faults;  // why the file could not be read
+  std::vector<agent::ConfigError> errors;  // why the file could not be read
 };
 PlanValues read_plan_file(const std::string& path);
-// `name` is used for the file in faults.
+// `name` is used for the file in errors.
 PlanValues read_plan_text(std::string_view toml, std::string_view name);
 
 struct LoadedPlan {
   sim::ClusterPlan plan;
-  std::vector<agent::Fault> faults;  // all that is wrong, with file and line or flag; empty: the plan can run
-  std::vector<std::string> figures;  // the ones to show; empty: all
+  std::vector<agent::ConfigError> errors;  // all that is wrong, with file and line or flag; empty: the plan can run
+  std::vector<std::string> figures;        // the ones to show; empty: all
   std::vector<Expectation> expectations;
 };
 // All values may be texts ("0.05", "12"). `agent_file`: an agent's configuration whose settings are used.
-// `memory_bytes`: the available memory, if not that of this machine (experiments/memory).
+// `memory_bytes`: the available memory, if not that of this machine (experiments/plan/memory).
 LoadedPlan make_plan(const std::vector<agent::Given>& values, const std::optional<std::string>& agent_file = {},
                      std::optional<double> memory_bytes = {});
 
@@ -57,8 +57,5 @@ LoadedPlan load_plan(const PlanSource& source);
 
 // The full name of a key: "cluster.nodes" for "nodes", "profile" for "cluster.profile".
 std::string plan_key(const std::string& key);
-
-// Every key, except for those of the agent's configuration, and what it accepts; for help and documents.
-std::vector<std::pair<std::string_view, std::string_view>> plan_keys();
 
 }  // namespace hearsay::experiments

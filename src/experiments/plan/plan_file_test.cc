@@ -18,19 +18,19 @@ using What = sim::Fault::What;
 
 LoadedPlan plan_of(std::string_view toml, std::vector<agent::Given> words = {}) {
   auto values = read_plan_text(toml, "p.toml");
-  if (!values.faults.empty()) return {{}, std::move(values.faults), {}, {}};
+  if (!values.errors.empty()) return {{}, std::move(values.errors), {}, {}};
   values.values.insert(values.values.end(), words.begin(), words.end());
   return make_plan(values.values);
 }
 
-std::vector<std::string> faults_in(std::string_view toml) {
+std::vector<std::string> errors_in(std::string_view toml) {
   std::vector<std::string> out;
-  for (const auto& fault : plan_of(toml).faults) out.push_back(describe(fault));
+  for (const auto& error : plan_of(toml).errors) out.push_back(describe(error));
   return out;
 }
 
 TEST(PlanFile, cluster_network_knobs_and_faults_become_a_plan) {
-  const auto [plan, faults, figures, expectations] = plan_of(R"(
+  const auto [plan, errors, figures, expectations] = plan_of(R"(
 [cluster]
 nodes = 20
 joined = true
@@ -53,7 +53,7 @@ lasts = "10s"
 at = "30s"
 what = "cut"
 )");
-  EXPECT_TRUE(faults.empty()) << describe(faults[0]);
+  EXPECT_TRUE(errors.empty()) << describe(errors[0]);
   EXPECT_EQ(plan.nodes, 20u);
   EXPECT_TRUE(plan.joined);
   EXPECT_EQ(plan.seed, 7u);
@@ -72,12 +72,12 @@ what = "cut"
 }
 
 TEST(PlanFile, words_win_over_the_file_and_may_leave_out_cluster) {
-  const auto [plan, faults, figures, expectations] = plan_of("cluster.nodes = 5\nswim.probe_interval = \"2s\"\n",
+  const auto [plan, errors, figures, expectations] = plan_of("cluster.nodes = 5\nswim.probe_interval = \"2s\"\n",
                                                              {{"nodes", "--nodes", std::string("8")},
                                                               {"swim.probe_interval", "--set", std::string("3s")},
                                                               {"network.loss", "--loss", std::string("0.25")},
                                                               {"fault", "--crash", std::string("crash 7@1s")}});
-  EXPECT_TRUE(faults.empty());
+  EXPECT_TRUE(errors.empty());
   EXPECT_EQ(plan.nodes, 8u);
   EXPECT_EQ(plan.config.swim.probe_interval, seconds(3));
   EXPECT_EQ(plan.network.loss, 0.25);
@@ -87,34 +87,34 @@ TEST(PlanFile, words_win_over_the_file_and_may_leave_out_cluster) {
 TEST(PlanFile, all_that_is_wrong_is_named_with_its_line_and_key) {
   using testing::ElementsAre;
   using testing::HasSubstr;
-  EXPECT_THAT(faults_in("[cluster]\nnodes = \"many\"\nnode = 4\n"),
+  EXPECT_THAT(errors_in("[cluster]\nnodes = \"many\"\nnode = 4\n"),
               ElementsAre("p.toml:2: cluster.nodes: \"many\" is not a whole number; write a whole number",
                           "p.toml:3: cluster.node: there is no such key; did you mean cluster.nodes?"));
-  EXPECT_THAT(faults_in("state.load = true\n"),
+  EXPECT_THAT(errors_in("state.load = true\n"),
               ElementsAre(testing::HasSubstr("no node reads it under virtual time")));
-  EXPECT_THAT(faults_in("cluster.joined = 2\n"),
+  EXPECT_THAT(errors_in("cluster.joined = 2\n"),
               ElementsAre("p.toml:1: cluster.joined: 2 is not true or false; write true or false"));
-  EXPECT_THAT(faults_in("[network]\nloss = 1.5\nlatency = 5\n"),
+  EXPECT_THAT(errors_in("[network]\nloss = 1.5\nlatency = 5\n"),
               ElementsAre(HasSubstr("p.toml:2: network.loss: 1.5 is not a share"),
                           HasSubstr("p.toml:3: network.latency: 5 is not a duration")));
-  EXPECT_THAT(faults_in("http = \"127.0.0.1:1\"\n"),
+  EXPECT_THAT(errors_in("http = \"127.0.0.1:1\"\n"),
               ElementsAre("p.toml:1: http: no node reads it under virtual time; leave it out"));
-  EXPECT_THAT(faults_in("[[fault]]\nwhat = \"crsh\"\nat = \"2s\"\nnode = 1\n"),
+  EXPECT_THAT(errors_in("[[fault]]\nwhat = \"crsh\"\nat = \"2s\"\nnode = 1\n"),
               ElementsAre("p.toml:2: fault[0].what: \"crsh\" is no kind of fault; did you mean \"crash\"?"));
-  EXPECT_THAT(faults_in("[[fault]]\nwhat = \"crash\"\nnode = 1\nshare = 0.5\n"),
+  EXPECT_THAT(errors_in("[[fault]]\nwhat = \"crash\"\nnode = 1\nshare = 0.5\n"),
               ElementsAre("p.toml:4: fault[0].share: a fault of the kind crash has no such key; its keys are what, "
                           "at, node",
                           "p.toml:2: fault[0].at: it does not say when; add for example at = \"20s\""));
-  EXPECT_THAT(faults_in("[cluster\n"), ElementsAre(HasSubstr("p.toml:1: not valid TOML")));
+  EXPECT_THAT(errors_in("[cluster\n"), ElementsAre(HasSubstr("p.toml:1: not valid TOML")));
 }
 
 TEST(PlanFile, a_plan_that_cannot_run_is_refused_at_the_line_that_says_so) {
   using testing::ElementsAre;
   using testing::HasSubstr;
-  EXPECT_THAT(faults_in("cluster.nodes = 1\n"), ElementsAre(HasSubstr("p.toml:1: cluster.nodes: 1 nodes")));
-  EXPECT_THAT(faults_in("[[fault]]\nwhat = \"crash\"\nat = \"2s\"\n\nnode = 10\n"),
+  EXPECT_THAT(errors_in("cluster.nodes = 1\n"), ElementsAre(HasSubstr("p.toml:1: cluster.nodes: 1 nodes")));
+  EXPECT_THAT(errors_in("[[fault]]\nwhat = \"crash\"\nat = \"2s\"\n\nnode = 10\n"),
               ElementsAre("p.toml:5: fault[0].node: crash: there is no node 10; with 10 nodes the last one is 9"));
-  EXPECT_THAT(faults_in("[swim]\nprobe_timeout = \"5s\"\n"),
+  EXPECT_THAT(errors_in("[swim]\nprobe_timeout = \"5s\"\n"),
               ElementsAre(HasSubstr("p.toml:2: swim.probe_timeout")));
 }
 
@@ -147,7 +147,7 @@ TEST(PlanFile, a_single_number_is_that_node_alone) {
   using testing::Pair;
   const auto struck = [](const LoadedPlan& loaded) {
     std::vector<std::pair<sim::Place, sim::Place>> all;
-    for (const auto& wrong : loaded.faults) ADD_FAILURE() << describe(wrong);
+    for (const auto& wrong : loaded.errors) ADD_FAILURE() << describe(wrong);
     for (const auto& fault : loaded.plan.faults) all.emplace_back(fault.other, fault.place);
     return all;
   };
@@ -159,10 +159,10 @@ TEST(PlanFile, a_single_number_is_that_node_alone) {
   };
   EXPECT_THAT(struck(plan_of(in_file("\"3\"") + in_file("\"0-3\""))), ElementsAre(Pair(3, 3), Pair(0, 3)));
   EXPECT_THAT(
-      faults_in(in_file("3")),
+      errors_in(in_file("3")),
       ElementsAre("p.toml:5: fault[0].nodes: 3 may be a node or how many; write \"3\" for that node alone, or "
                   "a range such as \"0-2\" for three"));
-  EXPECT_THAT(faults_in("cluster.nodes = 4\n" + in_file("\"0-3\"")),
+  EXPECT_THAT(errors_in("cluster.nodes = 4\n" + in_file("\"0-3\"")),
               ElementsAre(testing::HasSubstr(
                   "fault[0].nodes: cut: these are all nodes, so nothing is cut; leave some out")));
   EXPECT_EQ(fault_text({.what = What::cut, .at = seconds(1), .lasts = seconds(1), .place = 3, .other = 3}),
@@ -171,7 +171,7 @@ TEST(PlanFile, a_single_number_is_that_node_alone) {
 }
 
 TEST(PlanFile, zones_and_links_become_paths_between_ranges) {
-  const auto [plan, faults, figures, expectations] = plan_of(R"(
+  const auto [plan, errors, figures, expectations] = plan_of(R"(
 cluster.nodes = 5
 network.latency = "1ms"
 [[zone]]
@@ -196,7 +196,7 @@ at = "1s"
 lasts = "1s"
 nodes = "us"
 )");
-  ASSERT_TRUE(faults.empty()) << describe(faults[0]);
+  ASSERT_TRUE(errors.empty()) << describe(errors[0]);
   const auto& special = plan.network.special;
   ASSERT_EQ(special.size(), 3u) << "both ways, and one";
   EXPECT_EQ(special[0].from_last, 1u);
@@ -218,22 +218,22 @@ nodes = "us"
 TEST(PlanFile, wrong_zones_links_and_new_faults_are_named) {
   using testing::ElementsAre;
   using testing::HasSubstr;
-  EXPECT_THAT(faults_in("[[zone]]\nname = \"eu\"\nnodes = 11\n"),
+  EXPECT_THAT(errors_in("[[zone]]\nname = \"eu\"\nnodes = 11\n"),
               ElementsAre("p.toml:2: zone: the zones hold 11 nodes; the cluster has 10"));
   EXPECT_THAT(
-      faults_in("[[link]]\nfrom = \"eu\"\nto = 3\n"),
+      errors_in("[[link]]\nfrom = \"eu\"\nto = 3\n"),
       ElementsAre("p.toml:2: link[0].from: \"eu\" is neither a zone nor a range of nodes; write for example "
                   "\"0-2\"; there are no zones"));
-  EXPECT_THAT(faults_in("[[link]]\nfrom = 1\nto = 12\n"),
+  EXPECT_THAT(errors_in("[[link]]\nfrom = 1\nto = 12\n"),
               testing::Contains(HasSubstr("p.toml:2: link[0]: there is no")));
-  EXPECT_THAT(faults_in("[network]\nsigma = 9\n"), ElementsAre(HasSubstr("sigma is not in 0 .. 3")));
-  EXPECT_THAT(faults_in("[network]\nrefuse = 0.6\nstall = 0.6\n"),
+  EXPECT_THAT(errors_in("[network]\nsigma = 9\n"), ElementsAre(HasSubstr("sigma is not in 0 .. 3")));
+  EXPECT_THAT(errors_in("[network]\nrefuse = 0.6\nstall = 0.6\n"),
               ElementsAre(HasSubstr("p.toml:2: network.refuse")));
-  EXPECT_THAT(faults_in("[[fault]]\nwhat = \"flap\"\nat = \"1s\"\nlasts = \"9s\"\nnodes = \"0-1\"\n"),
+  EXPECT_THAT(errors_in("[[fault]]\nwhat = \"flap\"\nat = \"1s\"\nlasts = \"9s\"\nnodes = \"0-1\"\n"),
               ElementsAre(HasSubstr("it does not say how long a turn is")));
-  EXPECT_THAT(faults_in("[[fault]]\nwhat = \"join-storm\"\nat = \"1s\"\ncount = 0\n"),
+  EXPECT_THAT(errors_in("[[fault]]\nwhat = \"join-storm\"\nat = \"1s\"\ncount = 0\n"),
               ElementsAre(HasSubstr("p.toml:4: fault[0].count: join-storm: 0 new nodes")));
-  const auto large = make_plan({{"cluster.nodes", "p.toml:1", std::int64_t{10'000}}}, {}, 8e9).faults;
+  const auto large = make_plan({{"cluster.nodes", "p.toml:1", std::int64_t{10'000}}}, {}, 8e9).errors;
   ASSERT_EQ(large.size(), 1u);
   EXPECT_EQ(describe(large[0]),
             "p.toml:1: cluster.nodes: 10000 nodes need about 94 GiB of memory; 7.45 GiB are free; choose fewer");
@@ -243,24 +243,24 @@ TEST(PlanFile, what_to_measure_is_read_and_checked) {
   using testing::ElementsAre;
   using testing::HasSubstr;
   const auto loaded = plan_of("[measure]\nfrom = \"10s\"\nuntil = \"40s\"\nfigures = [\"agreed\", \"node_s\"]\n");
-  ASSERT_TRUE(loaded.faults.empty()) << describe(loaded.faults[0]);
+  ASSERT_TRUE(loaded.errors.empty()) << describe(loaded.errors[0]);
   EXPECT_EQ(loaded.plan.count_from, seconds(10));
   EXPECT_EQ(loaded.plan.count_until, seconds(40));
   EXPECT_THAT(loaded.figures, ElementsAre("agreed", "node_s"));
   EXPECT_THAT(make_plan({{"measure.figures", "--set measure.figures", std::string("agreed, node_s")}}).figures,
               ElementsAre("agreed", "node_s"));
-  EXPECT_THAT(faults_in("[measure]\nfrom = \"60s\"\n"),
+  EXPECT_THAT(errors_in("[measure]\nfrom = \"60s\"\n"),
               ElementsAre(HasSubstr("p.toml:2: measure.from: it is no whole second before the end")));
-  EXPECT_THAT(faults_in("[measure]\nfrom = \"1500ms\"\n"), ElementsAre(HasSubstr("measure.from")));
-  EXPECT_THAT(faults_in("[measure]\nfrom = \"20s\"\nuntil = \"20s\"\n"),
+  EXPECT_THAT(errors_in("[measure]\nfrom = \"1500ms\"\n"), ElementsAre(HasSubstr("measure.from")));
+  EXPECT_THAT(errors_in("[measure]\nfrom = \"20s\"\nuntil = \"20s\"\n"),
               ElementsAre(HasSubstr("p.toml:3: measure.until: it is not after measure.from")));
-  EXPECT_THAT(faults_in("[measure]\nuntil = \"61s\"\n"), ElementsAre(HasSubstr("p.toml:2: measure.until")));
-  EXPECT_THAT(faults_in("[measure]\nfigures = [\"agreed\", \"nodes_s\"]\n"),
+  EXPECT_THAT(errors_in("[measure]\nuntil = \"61s\"\n"), ElementsAre(HasSubstr("p.toml:2: measure.until")));
+  EXPECT_THAT(errors_in("[measure]\nfigures = [\"agreed\", \"nodes_s\"]\n"),
               ElementsAre("p.toml:2: measure.figures: \"nodes_s\": there is no such figure; did you mean node_s?"));
-  EXPECT_THAT(faults_in("[measure]\nfigures = 3\n"), ElementsAre(HasSubstr("p.toml:2: measure.figures: 3 is not")));
-  EXPECT_THAT(faults_in("[measure]\nfigures = [[1], [2]]\n"),
+  EXPECT_THAT(errors_in("[measure]\nfigures = 3\n"), ElementsAre(HasSubstr("p.toml:2: measure.figures: 3 is not")));
+  EXPECT_THAT(errors_in("[measure]\nfigures = [[1], [2]]\n"),
               testing::Contains(HasSubstr("p.toml:2: measure.figures: a list holds texts and numbers")));
-  EXPECT_THAT(faults_in("[measure]\nfrm = \"10s\"\n"),
+  EXPECT_THAT(errors_in("[measure]\nfrm = \"10s\"\n"),
               ElementsAre(HasSubstr("p.toml:2: measure.frm: there is no")));
 }
 
@@ -279,12 +279,12 @@ TEST(PlanFile, every_example_runs_ends_in_agreement_and_is_as_it_expects) {
   for (const auto& entry : std::filesystem::directory_iterator(tests::in_source_dir("examples/scenarios"))) {
     SCOPED_TRACE(entry.path());
     auto values = read_plan_file(entry.path());
-    ASSERT_TRUE(values.faults.empty()) << describe(values.faults[0]);
+    ASSERT_TRUE(values.errors.empty()) << describe(values.errors[0]);
     SweepOptions unused;
     const auto wrong = take_sweep_table(values.values, {}, unused);
     ASSERT_TRUE(wrong.empty()) << describe(wrong[0]);
-    const auto [plan, faults, figures, expectations] = make_plan(values.values);
-    ASSERT_TRUE(faults.empty()) << describe(faults[0]);
+    const auto [plan, errors, figures, expectations] = make_plan(values.values);
+    ASSERT_TRUE(errors.empty()) << describe(errors[0]);
     const auto report = run_cluster(plan, [](double) { return true; });
     EXPECT_TRUE(report.settled);
     EXPECT_EQ(report.disagreement, "");

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/text.h"
+#include "base/words.h"
 #include "experiments/plan/fault_words.h"
 
 namespace hearsay::experiments {
@@ -11,7 +11,7 @@ namespace {
 
 using agent::Given;
 
-Complaint read_path(std::string_view field, const Given& given, sim::Path& path, bool& known) {
+MaybeError read_path(std::string_view field, const Given& given, sim::Path& path, bool& known) {
   known = true;
   if (field == "latency") return read_duration(given, path.latency);
   if (field == "jitter") return read_duration(given, path.jitter);
@@ -26,7 +26,8 @@ using Lasts = sim::FaultKind::Lasts;
 using Extra = sim::FaultKind::Extra;
 
 // "eu", "3" or "2-4", or a number.
-Complaint read_group(const Given& given, const std::vector<sim::Zone>& zones, sim::Place& first, sim::Place& last) {
+MaybeError read_group(const Given& given, const std::vector<sim::Zone>& zones, sim::Place& first,
+                      sim::Place& last) {
   if (const auto* text = std::get_if<std::string>(&given.value)) {
     for (const auto& zone : zones) {
       if (zone.name != *text) continue;
@@ -42,19 +43,19 @@ Complaint read_group(const Given& given, const std::vector<sim::Zone>& zones, si
   }
   std::string names;
   for (const auto& zone : zones) names += (names.empty() ? "" : ", ") + zone.name;
-  return agent::Complaint{
+  return agent::ValueError{
       value_text(given) + " is neither a zone nor a range of nodes",
       names.empty() ? "write for example \"0-2\"; there are no zones" : "the zones are " + names};
 }
 
 // The nodes of a fault. A bare number is refused, because everywhere else `nodes = 3` is a number of nodes.
-Complaint read_struck(const Given& given, const std::vector<sim::Zone>& zones, sim::Place& first,
-                      sim::Place& last) {
+MaybeError read_struck(const Given& given, const std::vector<sim::Zone>& zones, sim::Place& first,
+                       sim::Place& last) {
   const auto* number = std::get_if<std::int64_t>(&given.value);
   if (number == nullptr || *number < 0) return read_group(given, zones, first, last);
   const std::string text = std::to_string(*number);
-  return agent::Complaint{text + " may be a node or how many",
-                          "write \"" + text + "\" for that node alone, or a range such as \"0-2\" for three"};
+  return agent::ValueError{text + " may be a node or how many",
+                           "write \"" + text + "\" for that node alone, or a range such as \"0-2\" for three"};
 }
 
 // The name of a fault's extra value in files.
@@ -76,7 +77,7 @@ const char* name_of(Extra extra) {
   return "";
 }
 
-Complaint read_extra(const Given& given, Extra extra, sim::Fault& fault) {
+MaybeError read_extra(const Given& given, Extra extra, sim::Fault& fault) {
   if (extra != Extra::ppm && extra != Extra::by) return read_duration(given, fault.amount);
   const auto* text = std::get_if<std::string>(&given.value);
   if (extra == Extra::by) {
@@ -93,34 +94,58 @@ Complaint read_extra(const Given& given, Extra extra, sim::Fault& fault) {
   return std::nullopt;
 }
 
-Complaint read_field(const std::string& field, const Given& given, const std::vector<sim::Zone>& zones,
-                     sim::Fault& fault) {
-  const auto& kind = sim::kind_of(fault.what);
-  if (field == "at") return read_duration(given, fault.at);
-  if (field == "lasts" && kind.lasts != Lasts::no) return read_duration(given, fault.lasts);
-  if (field == "node" && kind.subject == Subject::node) return read_count(given, fault.place);
-  if (field == "nodes" && kind.subject == Subject::group) {
-    return read_struck(given, zones, fault.other, fault.place);
+// The keys that say what a fault strikes.
+std::vector<std::string> subject_keys(Subject subject) {
+  switch (subject) {
+    case Subject::node:
+      return {"node"};
+    case Subject::group:
+      return {"nodes", "against"};
+    case Subject::link:
+      return {"from", "to"};
+    case Subject::share:
+      return {"share"};
+    case Subject::count:
+      return {"count"};
   }
-  if (field == "against" && kind.subject == Subject::group) {
+  return {};
+}
+
+// The keys of a [[fault]] of this kind, besides `what`.
+std::vector<std::string> fault_keys(const sim::FaultKind& kind) {
+  std::vector<std::string> accepted = subject_keys(kind.subject);
+  accepted.insert(accepted.begin(), "at");
+  if (kind.lasts != Lasts::no) accepted.emplace_back("lasts");
+  if (kind.extra != Extra::none) accepted.emplace_back(name_of(kind.extra));
+  return accepted;
+}
+
+MaybeError validate_fault_key(const std::string& key, const sim::FaultKind& kind) {
+  const std::vector<std::string> accepted = fault_keys(kind);
+  if (std::ranges::find(accepted, key) != accepted.end()) return std::nullopt;
+  std::string advice = "its keys are what";
+  for (const std::string& other : accepted) advice += ", " + other;
+  return agent::ValueError{std::string("a fault of the kind ") + kind.name + " has no such key", advice};
+}
+
+// REQUIRES: fault.what is set.
+MaybeError read_field(const std::string& field, const Given& given, const std::vector<sim::Zone>& zones,
+                      sim::Fault& fault) {
+  const auto& kind = sim::kind_of(fault.what);
+  // All kinds share the members of sim::Fault, so a key of another kind could overwrite a value of this one.
+  if (auto error = validate_fault_key(field, kind)) return error;
+  if (field == "at") return read_duration(given, fault.at);
+  if (field == "lasts") return read_duration(given, fault.lasts);
+  if (field == "node" || field == "from") return read_count(given, fault.place);
+  if (field == "to") return read_count(given, fault.other);
+  if (field == "share") return read_share(given, fault.share);
+  if (field == "count") return read_count(given, fault.count);
+  if (field == "nodes") return read_struck(given, zones, fault.other, fault.place);
+  if (field == "against") {
     auto& side = fault.against.emplace();
     return read_struck(given, zones, side.first, side.second);
   }
-  if (field == "from" && kind.subject == Subject::link) return read_count(given, fault.place);
-  if (field == "to" && kind.subject == Subject::link) return read_count(given, fault.other);
-  if (field == "share" && kind.subject == Subject::share) return read_share(given, fault.share);
-  if (field == "count" && kind.subject == Subject::count) return read_count(given, fault.count);
-  if (kind.extra != Extra::none && field == name_of(kind.extra)) return read_extra(given, kind.extra, fault);
-  std::string takes = "at";
-  if (kind.subject == Subject::node) takes += ", node";
-  if (kind.subject == Subject::group) takes += ", nodes, against";
-  if (kind.subject == Subject::link) takes += ", from, to";
-  if (kind.subject == Subject::share) takes += ", share";
-  if (kind.subject == Subject::count) takes += ", count";
-  if (kind.lasts != Lasts::no) takes += ", lasts";
-  if (kind.extra != Extra::none) takes += std::string(", ") + name_of(kind.extra);
-  return agent::Complaint{std::string("a fault of the kind ") + kind.name + " has no such key",
-                          "its keys are what, " + takes};
+  return read_extra(given, kind.extra, fault);
 }
 
 std::vector<std::string_view> fault_names() {
@@ -151,8 +176,8 @@ bool PlanParts::read(const Given& given) {
 
 void PlanParts::check_zones() {
   if (zones_.empty() || zones_.back().last < sim::nodes_in_all(draft_.plan)) return;
-  draft_.fault(zones_where_, "zone", "the zones hold " + std::to_string(zones_.back().last + 1) + " nodes",
-               "the cluster has " + std::to_string(draft_.plan.nodes));
+  draft_.add_error(zones_where_, "zone", "the zones hold " + std::to_string(zones_.back().last + 1) + " nodes",
+                   "the cluster has " + std::to_string(draft_.plan.nodes));
 }
 
 // Reads "crash 3@20s", as on the command line.
@@ -163,13 +188,13 @@ void PlanParts::read_words(const Given& given) {
   const auto what = space == std::string::npos ? std::nullopt : sim::fault_named(text->substr(0, space));
   if (!what) {
     return draft_.note(given,
-                       agent::Complaint{value_text(given) + " is no fault", "write for example \"crash 3@20s\""});
+                       agent::ValueError{value_text(given) + " is no fault", "write for example \"crash 3@20s\""});
   }
   const auto words = text->substr(space + 1);
   const auto read = parse_fault(*what, words);
   if (!read) {
-    return draft_.note(given, agent::Complaint{"\"" + words + "\" has not the form of this fault",
-                                               "write for example " + fault_example(*what)});
+    return draft_.note(given, agent::ValueError{"\"" + words + "\" has not the form of this fault",
+                                                "write for example " + fault_example(*what)});
   }
   draft_.places["fault[" + std::to_string(draft_.plan.faults.size()) + "]"] = given.where;
   draft_.plan.faults.push_back(*read);
@@ -206,18 +231,19 @@ void PlanParts::end_zone(const std::vector<Given>& parts) {
     else if (field_of(part) == "nodes")
       draft_.note(part, read_count(part, nodes));
     else
-      draft_.fault(part.where, part.key, "there is no such key", "the keys of a zone are name and nodes");
+      draft_.add_error(part.where, part.key, "there is no such key", "the keys of a zone are name and nodes");
   }
   if (zone.name.empty() || nodes == 0 || nodes > sim::kClusterNodesMax) {
-    return draft_.fault(parts[0].where, head_, "a zone has a name and some nodes",
-                        "add name = \"eu\" and nodes = 3");
+    return draft_.add_error(parts[0].where, head_, "a zone has a name and some nodes",
+                            "add name = \"eu\" and nodes = 3");
   }
   if (std::ranges::count(zones_, zone.name, &sim::Zone::name) > 0) {
-    return draft_.fault(parts[0].where, head_, "there is a zone " + zone.name + " already", "give it another name");
+    return draft_.add_error(parts[0].where, head_, "there is a zone " + zone.name + " already",
+                            "give it another name");
   }
   if (sim::Place first = 0, last = 0; parse_range(zone.name, first, last)) {
-    return draft_.fault(parts[0].where, head_, "\"" + zone.name + "\" would be nodes as well as a zone",
-                        "choose a name with letters");
+    return draft_.add_error(parts[0].where, head_, "\"" + zone.name + "\" would be nodes as well as a zone",
+                            "choose a name with letters");
   }
   zone.first = zones_.empty() ? 0 : zones_.back().last + 1;
   zone.last = zone.first + nodes - 1;
@@ -232,7 +258,7 @@ void PlanParts::read_zone_words(const Given& given) {
   const auto colon = text == nullptr ? std::string::npos : text->rfind(':');
   if (colon == std::string::npos)
     return draft_.note(given,
-                       agent::Complaint{value_text(given) + " is no zone", "write its name and size: eu:100"});
+                       agent::ValueError{value_text(given) + " is no zone", "write its name and size: eu:100"});
   head_ = "zone[" + std::to_string(zones_.size()) + "]";
   end_zone({{head_ + ".name", given.where, text->substr(0, colon)},
             {head_ + ".nodes", given.where, text->substr(colon + 1)}});
@@ -257,13 +283,13 @@ void PlanParts::end_link(const std::vector<Given>& parts) {
       bool known = false;
       draft_.note(part, read_path(field, part, special.path, known));
       if (!known) {
-        draft_.fault(part.where, part.key, "there is no such key",
-                     "the keys of a link are from, to, one_way, latency, jitter, sigma and loss");
+        draft_.add_error(part.where, part.key, "there is no such key",
+                         "the keys of a link are from, to, one_way, latency, jitter, sigma and loss");
       }
     }
   }
   if (ends != 2)
-    return draft_.fault(parts[0].where, head_, "a link has two ends", "add from and to: zones or nodes");
+    return draft_.add_error(parts[0].where, head_, "a link has two ends", "add from and to: zones or nodes");
   add_link(special, one_way, parts[0].where);
 }
 
@@ -281,8 +307,8 @@ void PlanParts::add_link(const sim::Network::Special& special, bool one_way, con
 void PlanParts::read_link_words(const Given& given) {
   const auto* text = std::get_if<std::string>(&given.value);
   const auto wrong = [&] {
-    draft_.note(given, agent::Complaint{value_text(given) + " is no link",
-                                        "write for example 0-2:3-9 latency=80ms,loss=0.1"});
+    draft_.note(given, agent::ValueError{value_text(given) + " is no link",
+                                         "write for example 0-2:3-9 latency=80ms,loss=0.1"});
   };
   if (text == nullptr) return wrong();
   const auto colon = text->find(':');
@@ -310,18 +336,18 @@ void PlanParts::end_fault(const std::vector<Given>& parts) {
   sim::Fault read{};
   const auto named = std::ranges::find(parts, "what", &field_of);
   if (named == parts.end()) {
-    return draft_.fault(parts[0].where, head_ + ".what", "it does not say what happens",
-                        "add for example what = \"crash\"");
+    return draft_.add_error(parts[0].where, head_ + ".what", "it does not say what happens",
+                            "add for example what = \"crash\"");
   }
   const auto* name = std::get_if<std::string>(&named->value);
   const auto what = name == nullptr ? std::nullopt : sim::fault_named(*name);
   if (!what) {
     const auto names = fault_names();
-    const auto near = name == nullptr ? std::string_view() : agent::closest(*name, names);
+    const auto near = name == nullptr ? std::string_view() : base::closest(*name, names);
     std::string list;
-    for (const auto one : names) list += (list.empty() ? "" : ", ") + std::string(one);
-    return draft_.fault(named->where, named->key, value_text(*named) + " is no kind of fault",
-                        near.empty() ? "choose one of " + list : "did you mean \"" + std::string(near) + "\"?");
+    for (const auto known : names) list += (list.empty() ? "" : ", ") + std::string(known);
+    return draft_.add_error(named->where, named->key, value_text(*named) + " is no kind of fault",
+                            near.empty() ? "choose one of " + list : "did you mean \"" + std::string(near) + "\"?");
   }
   read.what = *what;
   bool has_at = false;
@@ -335,10 +361,11 @@ void PlanParts::end_fault(const std::vector<Given>& parts) {
     draft_.places[own + "." + field] = part.where;
   }
   draft_.places[own] = named->where;
-  if (!has_at) draft_.fault(named->where, head_ + ".at", "it does not say when", "add for example at = \"20s\"");
+  if (!has_at)
+    draft_.add_error(named->where, head_ + ".at", "it does not say when", "add for example at = \"20s\"");
   if (!has_subject) {
-    draft_.fault(named->where, head_, std::string("this ") + *name + " does not say whom it strikes",
-                 "on the command line it would be --" + *name + " " + fault_example(*what));
+    draft_.add_error(named->where, head_, std::string("this ") + *name + " does not say whom it strikes",
+                     "on the command line it would be --" + *name + " " + fault_example(*what));
   }
   draft_.plan.faults.push_back(read);
 }

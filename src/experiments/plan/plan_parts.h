@@ -12,14 +12,14 @@ namespace hearsay::experiments {
 
 struct PlanDraft {
   sim::ClusterPlan plan;
-  std::vector<agent::Fault> faults;           // all that is wrong so far
-  std::map<std::string, std::string> places;  // where each key was given, for faults of the whole plan
+  std::vector<agent::ConfigError> errors;     // all that is wrong so far
+  std::map<std::string, std::string> places;  // where each key was given, for errors of the whole plan
 
-  void fault(std::string where, std::string key, std::string cause, std::string cure) {
-    faults.push_back({std::move(where), std::move(key), std::move(cause), std::move(cure)});
+  void add_error(std::string where, std::string key, std::string cause, std::string cure) {
+    errors.push_back({std::move(where), std::move(key), std::move(cause), std::move(cure)});
   }
-  void note(const agent::Given& given, const Complaint& complaint) {
-    if (complaint) fault(given.where, given.key, complaint->cause, complaint->cure);
+  void note(const agent::Given& given, const MaybeError& error) {
+    if (error) add_error(given.where, given.key, error->cause, error->cure);
   }
 };
 

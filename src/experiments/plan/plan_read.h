@@ -14,32 +14,25 @@
 
 namespace hearsay::experiments {
 
-using Complaint = std::optional<agent::Complaint>;
+using MaybeError = std::optional<agent::ValueError>;
 
 // As in the file: texts in quotes.
 std::string value_text(const agent::Given& given);
 // As on a command line; lists with commas.
 std::string plain_text(const agent::Given& given);
 // "12 is not a duration; write a duration, such as ...". A kind is a noun, with an example after a comma.
-Complaint not_a(const agent::Given& given, std::string_view kind);
+MaybeError not_a(const agent::Given& given, std::string_view kind);
 
-inline constexpr std::string_view kDurationKind = "a duration, such as \"500ms\", \"30s\" or \"5m\"";
-inline constexpr std::string_view kShareKind = "a share, 0 to 1";
-inline constexpr std::string_view kCountKind = "a whole number";
-inline constexpr std::string_view kNumberKind = "a number";
-
-// Without leading and trailing spaces.
-std::string trimmed(std::string_view text);
 // "a, b" split by ',' is "a" and "b". An empty text gives one empty text.
 std::vector<std::string> split(std::string_view text, char by);
 
-Complaint read_duration(const agent::Given& given, Duration& into);
-Complaint read_share(const agent::Given& given, double& into);
-Complaint read_flag(const agent::Given& given, bool& into);
-Complaint read_number(const agent::Given& given, double& into);
+MaybeError read_duration(const agent::Given& given, Duration& into);
+MaybeError read_share(const agent::Given& given, double& into);
+MaybeError read_flag(const agent::Given& given, bool& into);
+MaybeError read_number(const agent::Given& given, double& into);
 
 template <class T>
-Complaint read_count(const agent::Given& given, T& into) {
+MaybeError read_count(const agent::Given& given, T& into) {
   settings::Texts unused;
   return settings::read_unsigned({given, settings::number(into).type, unused}, into);
 }

@@ -28,15 +28,15 @@ class Reader {
       std::ranges::stable_sort(found_, {}, [](const auto& entry) { return entry.first; });
       for (auto& [line, given] : found_) result_.values.push_back(std::move(given));
     } catch (const toml::parse_error& error) {
-      result_.faults.push_back({where(error.source()), "", "not valid TOML: " + std::string(error.description()),
+      result_.errors.push_back({where(error.source()), "", "not valid TOML: " + std::string(error.description()),
                                 "texts need quotes, tables a head such as [network]"});
     }
     return std::move(result_);
   }
 
  private:
-  void fault(const toml::source_region& source, std::string key, std::string cause, std::string cure) {
-    result_.faults.push_back({where(source), std::move(key), std::move(cause), std::move(cure)});
+  void add_error(const toml::source_region& source, std::string key, std::string cause, std::string cure) {
+    result_.errors.push_back({where(source), std::move(key), std::move(cause), std::move(cure)});
   }
   std::string where(const toml::source_region& source) const {
     return name_ + ":" + std::to_string(source.begin.line);
@@ -56,8 +56,8 @@ class Reader {
       for (const auto& entry : *list) {
         texts.push_back(text_of(entry));
         if (texts.back().empty()) {
-          fault(entry.source(), path, "a list holds texts and numbers",
-                "write for example [1, 2] or [\"1s\", \"2s\"]");
+          add_error(entry.source(), path, "a list holds texts and numbers",
+                    "write for example [1, 2] or [\"1s\", \"2s\"]");
         }
       }
     } else if (const auto* text = node.as_string()) {
@@ -78,7 +78,7 @@ class Reader {
     std::size_t number = 0;
     for (const auto& entry : list) {
       const std::string head = path + "[" + std::to_string(number++) + "]";
-      if (entry.as_table()->empty()) fault(entry.source(), head, "it is empty", "say what it is, or remove it");
+      if (entry.as_table()->empty()) add_error(entry.source(), head, "it is empty", "say what it is, or remove it");
       walk(*entry.as_table(), head + ".");
     }
   }
@@ -108,12 +108,12 @@ PlanValues read_plan_file(const std::string& path) {
   text.resize(static_cast<std::size_t>(std::max<std::streamsize>(file.gcount(), 0)));
   PlanValues none;
   if (!file.is_open() || file.bad() || (text.empty() && !file.eof())) {
-    none.faults.push_back({path, "", "cannot be read: " + std::generic_category().message(errno),
+    none.errors.push_back({path, "", "cannot be read: " + std::generic_category().message(errno),
                            "check the path and its permissions"});
     return none;
   }
   if (text.size() > kFileBytesMax) {
-    none.faults.push_back({path, "", "it is over 1 MiB", "is it the right file?"});
+    none.errors.push_back({path, "", "it is over 1 MiB", "is it the right file?"});
     return none;
   }
   return read_plan_text(text, path);

@@ -2,16 +2,16 @@
 
 #include "agent/config/config.h"
 #include "agent/config/settings.h"
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "experiments/plan/fault_words.h"
 
 namespace hearsay::experiments {
 
 std::string plan_words(const sim::ClusterPlan& plan) {
-  std::string words = "--nodes " + std::to_string(plan.nodes) + " --for " + agent::duration_text(plan.duration) +
+  std::string words = "--nodes " + std::to_string(plan.nodes) + " --for " + base::duration_text(plan.duration) +
                       " --seed " + std::to_string(plan.seed) + " --latency " +
-                      agent::duration_text(plan.network.latency);
-  if (plan.network.jitter > Duration{}) words += " --jitter " + agent::duration_text(plan.network.jitter);
+                      base::duration_text(plan.network.latency);
+  if (plan.network.jitter > Duration{}) words += " --jitter " + base::duration_text(plan.network.jitter);
   if (plan.network.loss > 0) words += " --loss " + number_text(plan.network.loss);
   const sim::Network::Options calm;
   const auto& network = plan.network;
@@ -21,7 +21,7 @@ std::string plan_words(const sim::ClusterPlan& plan) {
   set("sigma", number_text(network.sigma), network.sigma != calm.sigma);
   set("duplicate", number_text(network.duplicate), network.duplicate != calm.duplicate);
   set("reorder", number_text(network.reorder), network.reorder != calm.reorder);
-  set("reorder_by", agent::duration_text(network.reorder_by), network.reorder_by != calm.reorder_by);
+  set("reorder_by", base::duration_text(network.reorder_by), network.reorder_by != calm.reorder_by);
   set("corrupt", number_text(network.corrupt), network.corrupt != calm.corrupt);
   set("bandwidth", std::to_string(network.bandwidth), network.bandwidth != calm.bandwidth);
   set("queue_bytes", std::to_string(network.queue_bytes), network.queue_bytes != calm.queue_bytes);
@@ -37,15 +37,16 @@ std::string plan_words(const sim::ClusterPlan& plan) {
   if (plan.thief) words += " --thief";
   if (plan.limited_roles) words += " --limited-roles";
   if (plan.voters > 0) words += " --voters " + std::to_string(plan.voters);
+  if (plan.ephemeral > 0) words += " --ephemeral " + std::to_string(plan.ephemeral);
   if (plan.services > 0) words += " --services " + std::to_string(plan.services);
   if (plan.disk_delay != usual_plan.disk_delay)
-    words += " --set cluster.disk_delay=" + agent::duration_text(plan.disk_delay);
+    words += " --set cluster.disk_delay=" + base::duration_text(plan.disk_delay);
   for (const sim::Zone& zone : plan.zones)
     words += " --zone " + zone.name + ":" + std::to_string(zone.last - zone.first + 1);
   if (plan.settle_max != usual_plan.settle_max)
-    words += " --set cluster.settle_max=" + agent::duration_text(plan.settle_max);
+    words += " --set cluster.settle_max=" + base::duration_text(plan.settle_max);
   if (plan.patience != usual_plan.patience)
-    words += " --set cluster.patience=" + agent::duration_text(plan.patience);
+    words += " --set cluster.patience=" + base::duration_text(plan.patience);
   if (plan.taped) words += " --set cluster.tape=" + std::to_string(*plan.taped);
   agent::AgentConfig tried = agent::default_config();
   tried.node = plan.config;

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "agent/text.h"
+#include "base/duration_text.h"
 #include "experiments/plan/figures.h"
 #include "experiments/report/numbers.h"
 
@@ -58,7 +58,7 @@ const char* method_name(Method method) {
   return "";
 }
 
-std::string size_text(double bytes) {
+std::string precise_size_text(double bytes) {
   if (bytes < 999.5) return fixed_text(bytes, 0) + " B";
   if (bytes < 999'950) return fixed_text(bytes / 1e3, 1) + " kB";
   return bytes < 999'995'000 ? fixed_text(bytes / 1e6, 2) + " MB" : fixed_text(bytes / 1e9, 2) + " GB";
@@ -70,9 +70,10 @@ std::string reached_text(double share) {
 }
 
 std::string item_text(const Study& study, bool block) {
-  return block ? "a block of " + size_text(study.block_bytes) + ", checked in " + agent::duration_text(study.check)
-               : "a transaction of " + size_text(kTransactionBytes) + ", checked in " +
-                     agent::duration_text(kTransactionCheck);
+  return block ? "a block of " + precise_size_text(study.block_bytes) + ", checked in " +
+                     base::duration_text(study.check)
+               : "a transaction of " + precise_size_text(kTransactionBytes) + ", checked in " +
+                     base::duration_text(kTransactionCheck);
 }
 
 std::string calm_table(std::span<const Row> rows, bool block, const console::Terminal& terminal) {
@@ -86,8 +87,8 @@ std::string calm_table(std::span<const Row> rows, bool block, const console::Ter
                {fixed_text(figures.p99, 2)},
                {fixed_text(figures.last, 2)},
                {fixed_text(figures.copies, 2)},
-               {size_text(figures.sent_bytes)},
-               {size_text(figures.busiest_bytes)}});
+               {precise_size_text(figures.sent_bytes)},
+               {precise_size_text(figures.busiest_bytes)}});
   }
   return table.render(terminal);
 }
@@ -111,11 +112,11 @@ std::string published_table(const console::Terminal& terminal) {
   console::Table table({});
   std::string sources, last_address;
   std::size_t number = 0;
-  for (const Published& one : kPublished) {
-    if (std::exchange(last_address, one.address) != one.address) {
-      sources += std::to_string(++number) + " " + one.source + ", " + one.address + "\n";
+  for (const Published& published : kPublished) {
+    if (std::exchange(last_address, published.address) != published.address) {
+      sources += std::to_string(++number) + " " + published.source + ", " + published.address + "\n";
     }
-    table.add({{std::to_string(number) + " " + one.what}, {one.figures}});
+    table.add({{std::to_string(number) + " " + published.what}, {published.figures}});
   }
   return table.render(terminal) + sources;
 }
@@ -140,7 +141,7 @@ void print_study(const Study& study, std::span<const Row> rows, console::Termina
   };
   terminal.out(experiments::grouped(study.nodes) + " nodes with " +
                std::to_string(std::min(study.neighbours, study.nodes - 1)) + " neighbours; links of about " +
-               agent::duration_text(study.latency) + " and " + fixed_text(study.mbits, study.mbits < 10 ? 1 : 0) +
+               base::duration_text(study.latency) + " and " + fixed_text(study.mbits, study.mbits < 10 ? 1 : 0) +
                " Mbit/s.\nSeconds until so many nodes have checked it; means of " + std::to_string(study.trials) +
                (study.trials == 1 ? " trial.\n" : " trials.\n"));
   for (const bool block : {false, true}) {
@@ -165,9 +166,11 @@ boost::json::value study_json(const Study& study, std::span<const Row> rows) {
                                           {"calm", figures_json(row.calm)},
                                           {"with_deaths", figures_json(row.with_deaths)}});
   }
-  for (const Published& one : kPublished) {
-    published.push_back(boost::json::object{
-        {"what", one.what}, {"figures", one.figures}, {"source", one.source}, {"address", one.address}});
+  for (const Published& figure : kPublished) {
+    published.push_back(boost::json::object{{"what", figure.what},
+                                            {"figures", figure.figures},
+                                            {"source", figure.source},
+                                            {"address", figure.address}});
   }
   std::string note = kLeftOut;
   note.pop_back();

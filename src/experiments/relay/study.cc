@@ -36,16 +36,16 @@ void add_to(Figures& sum, const Figures& trial) {
 }  // namespace
 
 std::vector<Error> validate(const Study& study) {
-  std::vector<Error> faults;
-  const auto need = [&faults](bool holds, std::string cause, const char* cure) {
-    if (!holds) faults.push_back({Errc::invalid_argument, std::move(cause), cure});
+  std::vector<Error> errors;
+  const auto need = [&errors](bool holds, std::string cause, const char* cure) {
+    if (!holds) errors.push_back({Errc::invalid_argument, std::move(cause), cure});
   };
   using std::to_string;
   const Duration minute = std::chrono::minutes(1);
   need(study.nodes >= 2 && study.nodes <= 1'000'000, "--nodes is " + to_string(study.nodes), "give 2 to 1000000");
   need(study.neighbours >= 2 && study.neighbours <= 128 && study.neighbours % 2 == 0,
        "--neighbours is " + to_string(study.neighbours), "give an even number from 2 to 128");
-  need(!faults.empty() || std::uint64_t{study.nodes} * study.neighbours <= kLinkEndsMax,
+  need(!errors.empty() || std::uint64_t{study.nodes} * study.neighbours <= kLinkEndsMax,
        "--nodes times --neighbours is above 10000000", "give fewer of either");
   need(study.latency >= Duration{} && study.latency <= minute, "--latency is out of range", "give 0s to 1m");
   need(study.mbits >= 0.1 && study.mbits <= 100'000, "--mbits is out of range", "give 0.1 to 100000");
@@ -58,9 +58,9 @@ std::vector<Error> validate(const Study& study) {
   need(study.trials >= 1 && study.trials <= 1000, "--trials is " + to_string(study.trials), "give 1 to 1000");
   // In one ring the item takes up to `nodes` hops, and nanoseconds in 64 bits end after 292 years.
   const double hop_seconds = 2 * 8.0 * study.block_bytes / (study.mbits * 1e6 / 4) + 2000;
-  need(!faults.empty() || study.neighbours > 2 || hop_seconds * study.nodes < 9e9,
+  need(!errors.empty() || study.neighbours > 2 || hop_seconds * study.nodes < 9e9,
        "the block could take centuries in a ring of so many slow nodes", "give more --neighbours or --mbits");
-  return faults;
+  return errors;
 }
 
 Figures figures_of(std::span<const NodeResult> results, std::uint32_t origin) {

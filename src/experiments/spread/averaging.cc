@@ -7,11 +7,11 @@
 
 #include "agent/version.h"
 #include "experiments/epidemic/summary.h"
+#include "experiments/parallel/workers.h"
 #include "experiments/plan/fault_words.h"
 #include "experiments/report/numbers.h"
 #include "experiments/report/page.h"
 #include "experiments/report/svg.h"
-#include "experiments/parallel/workers.h"
 
 namespace hearsay::experiments {
 namespace {
@@ -52,10 +52,10 @@ std::string verdict_of(const AveragingFindings& found) {
 
 // A bar that becomes shorter by the same length with each power of ten.
 std::string bar_of(double error) {
-  constexpr double kColumns = 40;
+  constexpr double kBarColumns = 40;
   constexpr double kPowers = 6;
   const double share = error > 0 ? 1 + std::log10(error) / kPowers : 0;
-  return std::string(static_cast<std::size_t>(std::clamp(share, 0.0, 1.0) * kColumns + 0.5), '#');
+  return std::string(static_cast<std::size_t>(std::clamp(share, 0.0, 1.0) * kBarColumns + 0.5), '#');
 }
 
 }  // namespace

@@ -6,9 +6,9 @@
 #include <cmath>
 
 #include "experiments/epidemic/summary.h"
+#include "experiments/parallel/workers.h"
 #include "experiments/plan/fault_words.h"
 #include "experiments/report/numbers.h"
-#include "experiments/parallel/workers.h"
 
 namespace hearsay::experiments {
 namespace {
@@ -18,9 +18,9 @@ using console::Cell;
 using console::Style;
 using console::Table;
 using console::Terminal;
+using epidemic::Fault;
 using epidemic::Job;
 using epidemic::Pattern;
-using epidemic::Trouble;
 
 template <class Value>
 double mean(const PatternCell& cell, Value value) {
@@ -51,9 +51,9 @@ std::vector<PatternCell> cells_of(std::uint32_t nodes, std::optional<std::uint32
     if (job == Job::heartbeats && nodes > epidemic::kHeartbeatNodesMax) continue;
     for (const Pattern pattern : epidemic::kPatterns) {
       if (!does(pattern, job)) continue;
-      for (const Trouble trouble : epidemic::kTroubles) {
-        if (trouble == Trouble::key && !has_key(pattern)) continue;  // for these, the same as `one`
-        cells.push_back({job, pattern, trouble, {}});
+      for (const Fault fault : epidemic::kFaults) {
+        if (fault == Fault::key && !has_key(pattern)) continue;  // for these, the same as `one`
+        cells.push_back({job, pattern, fault, {}});
         cells.back().trials.resize(trials.value_or(trials_of(nodes, job)));
       }
     }
@@ -85,7 +85,7 @@ json::array rows_json(const std::vector<PatternCell>& cells, Job job, std::uint3
   json::array rows;
   for (const PatternCell& cell : cells) {
     if (cell.job != job) continue;
-    if (cell.trouble == Trouble::none) {
+    if (cell.fault == Fault::none) {
       const double messages = mean(cell, [](const auto& t) { return t.messages; });
       const double bytes = mean(cell, [](const auto& t) { return t.bytes; });
       rows.push_back(json::object{
@@ -103,9 +103,8 @@ json::array rows_json(const std::vector<PatternCell>& cells, Job job, std::uint3
           {"rounds_in_trouble", json::object{}}});
     }
     auto& row = rows.back().as_object();
-    row["informed"].as_object()[name_of(cell.trouble)] = share_of(cell);
-    row["rounds_in_trouble"].as_object()[name_of(cell.trouble)] =
-        mean(cell, [](const auto& t) { return t.rounds; });
+    row["informed"].as_object()[name_of(cell.fault)] = share_of(cell);
+    row["rounds_in_trouble"].as_object()[name_of(cell.fault)] = mean(cell, [](const auto& t) { return t.rounds; });
   }
   return rows;
 }
@@ -130,7 +129,7 @@ void print_costs(const std::vector<PatternCell>& cells, Job job, std::uint32_t n
   Table table({"", "Messages", "per node", "Bytes per node", "Busiest node", "Rounds (p99)"});
   const auto whole = [](double value) { return grouped(static_cast<std::uint64_t>(std::llround(value))); };
   for (const PatternCell& cell : cells) {
-    if (cell.job != job || cell.trouble != Trouble::none) continue;
+    if (cell.job != job || cell.fault != Fault::none) continue;
     const double messages = mean(cell, [](const auto& t) { return t.messages; });
     table.add({{title_of(cell.pattern, job)},
                {whole(messages)},
@@ -151,11 +150,11 @@ void print_survival(const std::vector<PatternCell>& cells, Job job, const epidem
   std::vector<Cell> row;
   for (const PatternCell& cell : cells) {
     if (cell.job != job) continue;
-    if (cell.trouble == Trouble::none) {
+    if (cell.fault == Fault::none) {
       if (!row.empty()) table.add(std::move(row));
       row = {{title_of(cell.pattern, job)}};
     }
-    if (cell.trouble == Trouble::one && !has_key(cell.pattern)) row.push_back({"-", Style::dim});
+    if (cell.fault == Fault::one && !has_key(cell.pattern)) row.push_back({"-", Style::dim});
     row.push_back({percent(share_of(cell)), share_of(cell) > 0.9999 ? Style::good
                                             : share_of(cell) > 0.9  ? Style::plain
                                                                     : Style::bad});
@@ -202,7 +201,7 @@ std::optional<PatternComparison> compare_patterns(const epidemic::Comparison& se
   }
   const auto work = [&](std::size_t i) {
     PatternCell& cell = found.cells[places[i].first];
-    cell.trials[places[i].second] = run_pattern(settings, cell.job, cell.pattern, cell.trouble, places[i].second);
+    cell.trials[places[i].second] = run_pattern(settings, cell.job, cell.pattern, cell.fault, places[i].second);
   };
   if (!run_workers(places.size(), threads_here(), work, on_progress)) return std::nullopt;
   return found;
@@ -242,7 +241,7 @@ std::string comparison_csv(const PatternComparison& found) {
   for (const PatternCell& cell : found.cells) {
     for (const auto count : counts) out += std::to_string(count) + ",";
     out += number_text(c.loss) + "," + std::to_string(c.seed) + "," + std::string(name_of(cell.job)) + "," +
-           std::string(name_of(cell.pattern)) + "," + std::string(name_of(cell.trouble)) + "," +
+           std::string(name_of(cell.pattern)) + "," + std::string(name_of(cell.fault)) + "," +
            std::to_string(cell.trials.size());
     const double messages = mean(cell, [](const auto& t) { return t.messages; });
     const double bytes = mean(cell, [](const auto& t) { return t.bytes; });

@@ -13,16 +13,16 @@
 
 namespace hearsay::experiments {
 
-// One pattern with one kind of trouble.
+// One pattern with one kind of fault.
 struct PatternCell {
   epidemic::Job job;
   epidemic::Pattern pattern;
-  epidemic::Trouble trouble;
+  epidemic::Fault fault;
   std::vector<epidemic::PatternTrial> trials;
 };
 struct PatternComparison {
   epidemic::Comparison settings;
-  std::vector<PatternCell> cells;  // grouped by pattern, beginning with the cell without trouble
+  std::vector<PatternCell> cells;  // grouped by pattern, beginning with the cell without a fault
 };
 // The same epidemic, compared with a tree of this degree, for an update of this size.
 epidemic::Comparison comparison_of(const epidemic::Settings& settings, std::uint32_t degree, std::uint32_t bytes);
@@ -34,7 +34,7 @@ std::optional<PatternComparison> compare_patterns(const epidemic::Comparison& se
 
 void print_comparison(const PatternComparison& found, console::Terminal& terminal);
 boost::json::object comparison_json(const PatternComparison& found);
-// One line for each pattern and trouble, with the names of the JSON.
+// One line for each pattern and fault, with the names of the JSON.
 std::string comparison_csv(const PatternComparison& found);
 
 }  // namespace hearsay::experiments

@@ -6,8 +6,8 @@
 #include "experiments/plan/fault_words.h"
 #include "experiments/report/numbers.h"
 #include "experiments/report/page.h"
-#include "experiments/spread/spread_report.h"
 #include "experiments/report/svg.h"
+#include "experiments/spread/spread_report.h"
 
 namespace hearsay::experiments {
 namespace {

@@ -7,8 +7,8 @@
 #include <cmath>
 
 #include "experiments/epidemic/theory.h"
-#include "experiments/report/numbers.h"
 #include "experiments/parallel/workers.h"
+#include "experiments/report/numbers.h"
 
 namespace hearsay::experiments {
 namespace {

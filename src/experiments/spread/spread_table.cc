@@ -7,10 +7,10 @@
 #include <cmath>
 
 #include "experiments/epidemic/summary.h"
+#include "experiments/parallel/workers.h"
 #include "experiments/plan/fault_words.h"
 #include "experiments/report/numbers.h"
 #include "experiments/spread/trials.h"
-#include "experiments/parallel/workers.h"
 
 namespace hearsay::experiments {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <gmock/gmock.h>
 
-#include "experiments/spread/averaging.h"
 #include "experiments/report/numbers.h"
+#include "experiments/spread/averaging.h"
 
 namespace hearsay::experiments {
 namespace {
@@ -18,15 +18,15 @@ TEST(Spread, the_number_of_threads_leaves_no_trace) {
   const auto run_with = [&](unsigned threads) {
     return run_trials(settings, threads, [](double) { return true; });
   };
-  const TrialRun one = run_with(1);
+  const TrialRun serial = run_with(1);
   const TrialRun four = run_with(4);
-  EXPECT_EQ(one.threads, 1u);
+  EXPECT_EQ(serial.threads, 1u);
   EXPECT_EQ(four.threads, 4u);
-  EXPECT_EQ(one.arrivals, four.arrivals);
-  ASSERT_EQ(one.trials.size(), 40u);
+  EXPECT_EQ(serial.arrivals, four.arrivals);
+  ASSERT_EQ(serial.trials.size(), 40u);
   for (std::size_t i = 0; i < 40; ++i) {
-    EXPECT_EQ(one.trials[i].last, four.trials[i].last) << i;
-    EXPECT_EQ(one.trials[i].contacts, four.trials[i].contacts) << i;
+    EXPECT_EQ(serial.trials[i].last, four.trials[i].last) << i;
+    EXPECT_EQ(serial.trials[i].contacts, four.trials[i].contacts) << i;
   }
 }
 

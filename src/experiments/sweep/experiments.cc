@@ -4,7 +4,7 @@
 #include <array>
 #include <cmath>
 
-#include "agent/text.h"
+#include "base/words.h"
 #include "experiments/epidemic/trial.h"
 #include "experiments/plan/figures.h"
 #include "experiments/plan/memory.h"
@@ -162,23 +162,23 @@ std::string_view spread_name(std::string_view key) {
   return key;
 }
 
-void read_spread(const Given& given, epidemic::Settings& settings, std::vector<agent::Fault>& faults) {
+void read_spread(const Given& given, epidemic::Settings& settings, std::vector<agent::ConfigError>& errors) {
   const auto name = spread_name(given.key);
   const auto* known = std::ranges::find(kSpreadKeys, name, &SpreadKey::key);
   if (known == std::end(kSpreadKeys)) {
     std::vector<std::string_view> keys;
     std::string list;
-    for (const auto& one : kSpreadKeys) {
-      keys.push_back(one.key);
-      list += (list.empty() ? "" : ", ") + std::string(one.key);
+    for (const auto& spread_key : kSpreadKeys) {
+      keys.push_back(spread_key.key);
+      list += (list.empty() ? "" : ", ") + std::string(spread_key.key);
     }
-    const auto near = agent::closest(name, keys);
-    faults.push_back({given.where, given.key, "an epidemic has no such knob",
+    const auto near = base::closest(name, keys);
+    errors.push_back({given.where, given.key, "an epidemic has no such knob",
                       near.empty() ? "its knobs are " + list : "did you mean " + std::string(near) + "?"});
     return;
   }
   if (const std::string text = plain_text(given); !known->read(text, settings)) {
-    faults.push_back(
+    errors.push_back(
         {given.where, given.key, "\"" + text + "\" is not what it takes", "write " + std::string(known->takes)});
   }
 }
@@ -216,9 +216,9 @@ LoadedExperiment make_clusters(const std::vector<std::vector<Given>>& points,
   for (const auto& values : points) {
     auto loaded = make_plan(values, config_file);
     plans.push_back({std::move(loaded.plan), std::move(loaded.expectations)});
-    for (auto& fault : loaded.faults) made.faults.push_back(std::move(fault));
+    for (auto& error : loaded.errors) made.errors.push_back(std::move(error));
   }
-  if (made.faults.empty()) made.experiment = std::make_shared<Clusters>(std::move(plans), figures);
+  if (made.errors.empty()) made.experiment = std::make_shared<Clusters>(std::move(plans), figures);
   return made;
 }
 
@@ -228,16 +228,16 @@ LoadedExperiment make_spreads(const std::vector<std::vector<Given>>& points,
   std::vector<epidemic::Settings> all;
   for (const auto& values : points) {
     epidemic::Settings settings;
-    const std::size_t before = made.faults.size();
-    for (const Given& given : values) read_spread(given, settings, made.faults);
-    if (made.faults.size() == before) {
+    const std::size_t before = made.errors.size();
+    for (const Given& given : values) read_spread(given, settings, made.errors);
+    if (made.errors.size() == before) {
       for (auto& error : validate(settings)) {
-        made.faults.push_back({"--of spread", "", std::move(error.cause), std::move(error.cure)});
+        made.errors.push_back({"--of spread", "", std::move(error.cause), std::move(error.cure)});
       }
     }
     all.push_back(settings);
   }
-  if (made.faults.empty()) made.experiment = std::make_shared<Spreads>(std::move(all), figures);
+  if (made.errors.empty()) made.experiment = std::make_shared<Spreads>(std::move(all), figures);
   return made;
 }
 

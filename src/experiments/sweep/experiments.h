@@ -11,7 +11,7 @@ namespace hearsay::experiments {
 
 struct LoadedExperiment {
   std::shared_ptr<const Experiment> experiment;
-  std::vector<agent::Fault> faults;
+  std::vector<agent::ConfigError> errors;
 };
 
 // A figure of clusters with expectations: yes if the run met all limits of [expect].

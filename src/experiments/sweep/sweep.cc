@@ -6,13 +6,13 @@
 #include <fstream>
 #include <set>
 
-#include "agent/text.h"
 #include "agent/version.h"
 #include "base/hash.h"
-#include "experiments/sweep/experiments.h"
+#include "base/words.h"
 #include "experiments/plan/fault_words.h"
 #include "experiments/plan/plan_file.h"
 #include "experiments/plan/plan_read.h"
+#include "experiments/sweep/experiments.h"
 
 namespace hearsay::experiments {
 namespace {
@@ -35,27 +35,27 @@ class SweepMaker {
     sweep_.of = options.of.value_or("cluster");
     sweep_.seeds = options.seeds.value_or(10);
     if (sweep_.of != "cluster" && sweep_.of != "spread") {
-      fault("--of " + sweep_.of, "", "there is no such experiment", "choose cluster or spread");
+      add_error("--of " + sweep_.of, "", "there is no such experiment", "choose cluster or spread");
       return take();
     }
     read_seed(options);
     read_figures(options);
     if (!options.points.empty() && !options.vary.empty()) {
-      fault("--point", "", "--vary makes a grid, --point a list; they do not mix", "use one of them");
+      add_error("--point", "", "--vary makes a grid, --point a list; they do not mix", "use one of them");
     } else if (!options.points.empty()) {
       read_list(options.points);
     } else {
       read_grid(options);
     }
     check_size();
-    if (loaded_.faults.empty()) make_experiment(options);
-    if (loaded_.faults.empty()) describe(options);
+    if (loaded_.errors.empty()) make_experiment(options);
+    if (loaded_.errors.empty()) describe(options);
     return take();
   }
 
  private:
-  void fault(std::string where, std::string key, std::string cause, std::string cure) {
-    loaded_.faults.push_back({std::move(where), std::move(key), std::move(cause), std::move(cure)});
+  void add_error(std::string where, std::string key, std::string cause, std::string cure) {
+    loaded_.errors.push_back({std::move(where), std::move(key), std::move(cause), std::move(cure)});
   }
   LoadedSweep take() {
     loaded_.sweep = std::move(sweep_);
@@ -70,13 +70,13 @@ class SweepMaker {
       const std::string text = plain_text(given);
       const auto [stop, error] = std::from_chars(text.data(), text.data() + text.size(), sweep_.first_seed);
       if (error != std::errc() || stop != text.data() + text.size()) {
-        fault(given.where, given.key, "\"" + text + "\" is not a whole number", "write the first of the seeds");
+        add_error(given.where, given.key, "\"" + text + "\" is not a whole number", "write the first of the seeds");
       }
     }
     if (sweep_.first_seed > UINT64_MAX - kRunsMax) {
-      fault("--seed", "", "so large a seed leaves no room for those after it", "give a smaller one");
+      add_error("--seed", "", "so large a seed leaves no room for those after it", "give a smaller one");
     }
-    if (sweep_.seeds < 1) fault("--seeds", "", "0 seeds are no run at all", "give 1 or more");
+    if (sweep_.seeds < 1) add_error("--seeds", "", "0 seeds are no run at all", "give 1 or more");
   }
 
   void read_figures(const SweepOptions& options) {
@@ -93,14 +93,14 @@ class SweepMaker {
         if (name == "all") {
           sweep_.figures = names.all;
         } else if (std::ranges::count(known, name) == 0) {
-          const auto near = agent::closest(name, known);
+          const auto near = base::closest(name, known);
           std::string some;
-          for (const auto& one : names.usual) some += (some.empty() ? "" : ", ") + one;
-          fault(options.figures_where.empty() ? "--figures " + name : options.figures_where, "figures",
-                "there is no figure \"" + name + "\"",
-                near.empty()
-                    ? "usual ones are " + some + "; all are in `hearsay sim " + sweep_.of + " --format json`"
-                    : "did you mean " + std::string(near) + "?");
+          for (const auto& usual : names.usual) some += (some.empty() ? "" : ", ") + usual;
+          add_error(options.figures_where.empty() ? "--figures " + name : options.figures_where, "figures",
+                    "there is no figure \"" + name + "\"",
+                    near.empty()
+                        ? "usual ones are " + some + "; all are in `hearsay sim " + sweep_.of + " --format json`"
+                        : "did you mean " + std::string(near) + "?");
         } else if (std::ranges::count(sweep_.figures, name) == 0) {
           sweep_.figures.push_back(name);
         }
@@ -116,12 +116,13 @@ class SweepMaker {
   // Adds a setting if it can vary and was not named before.
   bool add_key(const std::string& where, const std::string& key) {
     if (key.empty() || is_seed(key)) {
-      fault(where, key, key.empty() ? "it names no knob" : "seeds are not a knob",
-            key.empty() ? "write for example network.loss=0,0.05" : "--seeds says how many runs each point has");
+      add_error(
+          where, key, key.empty() ? "it names no knob" : "seeds are not a knob",
+          key.empty() ? "write for example network.loss=0,0.05" : "--seeds says how many runs each point has");
       return false;
     }
     if (std::ranges::count(sweep_.keys, key) > 0) {
-      fault(where, key, "it varies already", "give all its values at once");
+      add_error(where, key, "it varies already", "give all its values at once");
       return false;
     }
     sweep_.keys.push_back(key);
@@ -134,11 +135,12 @@ class SweepMaker {
     std::vector<SweepAxis> axes = options.axes;
     for (const auto& text : options.vary) {
       const auto equals = text.find('=');
-      const std::string key = trimmed(text.substr(0, equals));
-      const std::string list = equals == std::string::npos ? "" : trimmed(text.substr(equals + 1));
+      const std::string key(base::trim(text.substr(0, equals)));
+      const std::string list(equals == std::string::npos ? "" : base::trim(text.substr(equals + 1)));
       SweepAxis axis{"--vary " + key, key, list.empty() ? std::vector<std::string>() : split(list, ',')};
-      const auto same = std::ranges::find_if(
-          axes, [&](const SweepAxis& one) { return !one.where.starts_with("--") && one.key == plan_key(key); });
+      const auto same = std::ranges::find_if(axes, [&](const SweepAxis& known) {
+        return !known.where.starts_with("--") && known.key == plan_key(key);
+      });
       if (same != axes.end()) {
         *same = std::move(axis);
       } else {
@@ -154,10 +156,10 @@ class SweepMaker {
     for (auto& [where, key, values] : axes_of(options)) {
       if (!add_key(where, key)) continue;
       count *= static_cast<double>(values.size());
-      if (values.empty()) fault(where, key, "it has no values", "write for example " + key + "=VALUE,VALUE");
+      if (values.empty()) add_error(where, key, "it has no values", "write for example " + key + "=VALUE,VALUE");
       for (const auto& value : values) {
         if (std::ranges::count(values, value) > 1) {
-          fault(where, key, "the value " + value + " stands there twice", "leave one out");
+          add_error(where, key, "the value " + value + " stands there twice", "leave one out");
           break;
         }
       }
@@ -167,7 +169,7 @@ class SweepMaker {
       too_many(count);
       return;
     }
-    if (!loaded_.faults.empty()) return;
+    if (!loaded_.errors.empty()) return;
     std::vector<std::string> point(axes.size());
     grow_grid(axes, point, 0);
   }
@@ -192,33 +194,34 @@ class SweepMaker {
       std::vector<std::string> values;
       for (const auto& pair : split(text, ',')) {
         const auto equals = pair.find('=');
-        keys.push_back(trimmed(pair.substr(0, equals)));
-        values.push_back(equals == std::string::npos ? "" : trimmed(pair.substr(equals + 1)));
+        keys.emplace_back(base::trim(pair.substr(0, equals)));
+        values.emplace_back(equals == std::string::npos ? "" : base::trim(pair.substr(equals + 1)));
         if (values.back().empty())
-          fault("--point " + keys.back(), keys.back(), "it has no value", "write KEY=VALUE,KEY=VALUE");
+          add_error("--point " + keys.back(), keys.back(), "it has no value", "write KEY=VALUE,KEY=VALUE");
       }
       if (sweep_.points.empty()) {
         for (const auto& key : keys) add_key("--point " + key, key);
       } else if (keys != sweep_.keys) {
-        fault("--point " + text, "", "all points name the same knobs in the same order",
-              "the first one begins the rule");
+        add_error("--point " + text, "", "all points name the same knobs in the same order",
+                  "the first one begins the rule");
       }
       sweep_.points.push_back(std::move(values));
     }
   }
 
   void too_many(double points) {
-    fault("--vary", "",
-          "the grid has " + number_text(points) + " points; " + std::to_string(kPointsMax) + " are the most",
-          "vary less, or in several sweeps");
+    add_error("--vary", "",
+              "the grid has " + number_text(points) + " points; " + std::to_string(kPointsMax) + " are the most",
+              "vary less, or in several sweeps");
   }
   void check_size() {
     if (sweep_.seeds > kRunsMax || sweep_.points.size() * sweep_.seeds > kRunsMax) {
-      fault("--seeds", "",
-            std::to_string(sweep_.points.size()) + " points with " + std::to_string(sweep_.seeds) + " seeds are " +
-                number_text(static_cast<double>(sweep_.points.size()) * static_cast<double>(sweep_.seeds)) +
-                " runs; " + std::to_string(kRunsMax) + " are the most",
-            "give fewer seeds or fewer values");
+      add_error("--seeds", "",
+                std::to_string(sweep_.points.size()) + " points with " + std::to_string(sweep_.seeds) +
+                    " seeds are " +
+                    number_text(static_cast<double>(sweep_.points.size()) * static_cast<double>(sweep_.seeds)) +
+                    " runs; " + std::to_string(kRunsMax) + " are the most",
+                "give fewer seeds or fewer values");
     }
   }
 
@@ -237,11 +240,11 @@ class SweepMaker {
     auto made = sweep_.of == "cluster" ? make_clusters(all, options.config_file, sweep_.figures)
                                        : make_spreads(all, sweep_.figures);
     sweep_.experiment = std::move(made.experiment);
-    // The same fault in a value shows up at every point.
+    // The same error in a value shows up at every point.
     std::set<std::string> seen;
-    for (auto& one : made.faults) {
-      if (seen.insert(one.where + '\n' + one.key + '\n' + one.cause).second)
-        loaded_.faults.push_back(std::move(one));
+    for (auto& error : made.errors) {
+      if (seen.insert(error.where + '\n' + error.key + '\n' + error.cause).second)
+        loaded_.errors.push_back(std::move(error));
     }
   }
 

@@ -77,7 +77,7 @@ class Experiment {
 
 struct LoadedSweep {
   Sweep sweep;
-  std::vector<agent::Fault> faults;  // all that is wrong; empty: it can run
+  std::vector<agent::ConfigError> errors;  // all that is wrong; empty: it can run
 };
 LoadedSweep make_sweep(const SweepOptions& options);
 

@@ -4,10 +4,10 @@
 #include <cstdlib>
 #include <map>
 
-#include "agent/text.h"
-#include "experiments/sweep/experiments.h"
+#include "base/duration_text.h"
 #include "experiments/report/page.h"
 #include "experiments/report/svg.h"
+#include "experiments/sweep/experiments.h"
 
 namespace hearsay::experiments {
 namespace {
@@ -31,7 +31,7 @@ std::optional<double> number_of(const std::string& text) {
   char* end = nullptr;
   const double value = std::strtod(text.c_str(), &end);
   if (!text.empty() && *end == '\0') return value;
-  const auto time = agent::parse_duration(text);
+  const auto time = base::parse_duration(text);
   if (!time) return std::nullopt;
   return std::chrono::duration<double>(*time).count();
 }

@@ -213,27 +213,27 @@ SweepEnd run_sweep(const Sweep& sweep, const std::vector<std::size_t>& todo, uns
   return Coordinator(sweep, todo, jobs, ranks, on_row).run(on_progress);
 }
 
-std::optional<Error> agree(const Ranks& ranks, const Sweep& sweep, bool fault) {
+std::optional<Error> agree(const Ranks& ranks, const Sweep& sweep, bool has_error) {
   std::optional<Error> wrong;
   for (int left = ranks.size() - 1; left > 0; --left) {
     const auto message = ranks.wait();
     const auto said = split_word(split_word(message.second).second);
-    const auto complain = [&](const std::string& what) {
+    const auto add_error = [&](const std::string& what) {
       if (!wrong) wrong = Error{Errc::invalid_argument, "rank " + std::to_string(message.first) + what, ""};
     };
-    if (said.first == "fault") complain(" cannot take part: " + said.second);
-    if (said.first == "ok" && said.second != sweep.description && !fault) {
-      complain(" has understood another sweep, or is another version of hearsay");
+    if (said.first == "fault") add_error(" cannot take part: " + said.second);
+    if (said.first == "ok" && said.second != sweep.description && !has_error) {
+      add_error(" has understood another sweep, or is another version of hearsay");
       wrong->cure = "start the same program with the same words and files on all machines";
     }
   }
-  for (int rank = 1; rank < ranks.size(); ++rank) ranks.send(rank, wrong || fault ? "no" : "go");
+  for (int rank = 1; rank < ranks.size(); ++rank) ranks.send(rank, wrong || has_error ? "no" : "go");
   return wrong;
 }
 
-void serve(const Ranks& ranks, const Sweep& sweep, unsigned jobs, const std::string& fault,
+void serve(const Ranks& ranks, const Sweep& sweep, unsigned jobs, const std::string& error,
            const std::function<bool()>& interrupted) {
-  ranks.send(0, fault.empty() ? "hello ok " + sweep.description : "hello fault " + host_name() + ": " + fault);
+  ranks.send(0, error.empty() ? "hello ok " + sweep.description : "hello fault " + host_name() + ": " + error);
   if (ranks.wait().second != "go") return;
   auto pool = std::make_unique<Pool>(sweep, jobs);
   ranks.send(0, "want " + std::to_string(pool->wants()));

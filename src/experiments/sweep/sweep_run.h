@@ -28,10 +28,10 @@ SweepEnd run_sweep(const Sweep& sweep, const std::vector<std::size_t>& todo, uns
                    const std::function<bool(double)>& on_progress);
 
 // For rank 0, before run_sweep: checks that all ranks understood the same options, and returns an error if not.
-// `fault`: rank 0 itself cannot run the sweep.
-std::optional<Error> agree(const Ranks& ranks, const Sweep& sweep, bool fault);
-// For all other ranks. `fault`: what is wrong with the options here.
-void serve(const Ranks& ranks, const Sweep& sweep, unsigned jobs, const std::string& fault,
+// `has_error`: rank 0 itself cannot run the sweep.
+std::optional<Error> agree(const Ranks& ranks, const Sweep& sweep, bool has_error);
+// For all other ranks. `error`: what is wrong with the options here.
+void serve(const Ranks& ranks, const Sweep& sweep, unsigned jobs, const std::string& error,
            const std::function<bool()>& interrupted);
 
 }  // namespace hearsay::experiments

@@ -7,8 +7,8 @@
 #include <cmath>
 #include <cstdio>
 
-#include "experiments/sweep/experiments.h"
 #include "experiments/plan/fault_words.h"
+#include "experiments/sweep/experiments.h"
 #include "http/json.h"
 
 namespace hearsay::experiments {
@@ -157,9 +157,9 @@ std::string summary_json(const Sweep& sweep, const SweepSummary& summary, std::s
     json::object figures;
     for (std::size_t figure = 0; figure < sweep.figures.size(); ++figure) {
       const FigureSummary& s = summary[point][figure];
-      json::object one{{"runs", s.runs}, {"missing", s.missing}, {"share", sweep.is_share(figure)}};
+      json::object statistics{{"runs", s.runs}, {"missing", s.missing}, {"share", sweep.is_share(figure)}};
       const auto add = [&](const char* name, bool known, double value) {
-        one[name] = known ? json::value(value) : json::value(nullptr);
+        statistics[name] = known ? json::value(value) : json::value(nullptr);
       };
       add("mean", s.runs > 0, s.mean);
       add("sd", s.runs > 1, s.sd);
@@ -167,7 +167,7 @@ std::string summary_json(const Sweep& sweep, const SweepSummary& summary, std::s
       add("high", s.interval.has_value(), s.interval.value_or(Interval{}).high);
       add("min", s.runs > 0, s.min);
       add("max", s.runs > 0, s.max);
-      figures[sweep.figures[figure]] = std::move(one);
+      figures[sweep.figures[figure]] = std::move(statistics);
     }
     points.push_back(json::object{{"values", std::move(values)}, {"figures", std::move(figures)}});
   }

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/text.h"
+#include "base/words.h"
 #include "experiments/plan/plan_file.h"
 #include "experiments/plan/plan_read.h"
 
@@ -15,18 +15,18 @@ constexpr std::string_view kTable = "sweep.";
 constexpr std::string_view kVary = "sweep.vary.";
 constexpr std::string_view kListKind = "a list, such as [1, 2, 4]";
 
-Complaint read_list(const Given& given, std::vector<std::string>& into) {
+MaybeError read_list(const Given& given, std::vector<std::string>& into) {
   const auto* list = std::get_if<std::vector<std::string>>(&given.value);
   if (list == nullptr) return not_a(given, kListKind);
-  if (list->empty()) return agent::Complaint{"the list is empty", "leave it out, or name some"};
+  if (list->empty()) return agent::ValueError{"the list is empty", "leave it out, or name some"};
   into = *list;
   return std::nullopt;
 }
 
-Complaint read_of(const Given& given, std::string& into) {
+MaybeError read_of(const Given& given, std::string& into) {
   const auto* text = std::get_if<std::string>(&given.value);
   if (text == nullptr || (*text != "cluster" && *text != "spread")) {
-    return agent::Complaint{value_text(given) + " is no experiment", R"(choose "cluster" or "spread")"};
+    return agent::ValueError{value_text(given) + " is no experiment", R"(choose "cluster" or "spread")"};
   }
   into = *text;
   return std::nullopt;
@@ -39,7 +39,7 @@ struct SweepTable {
   std::string figures_where;
   std::vector<SweepAxis> axes;
 
-  Complaint read(const Given& given) {
+  MaybeError read(const Given& given) {
     if (given.key.starts_with(kVary)) {
       axes.push_back({given.where, plan_key(given.key.substr(kVary.size())), {}});
       return read_list(given, axes.back().values);
@@ -53,11 +53,11 @@ struct SweepTable {
       figures_where = given.where;
       return read_list(given, figures);
     }
-    const auto near = agent::closest(
+    const auto near = base::closest(
         given.key, std::vector<std::string_view>{"sweep.of", "sweep.seeds", "sweep.figures", "sweep.vary"});
-    return agent::Complaint{"there is no such key",
-                            near.empty() ? "[sweep] has of, seeds and figures, [sweep.vary] the knobs"
-                                         : "did you mean " + std::string(near) + "?"};
+    return agent::ValueError{"there is no such key",
+                             near.empty() ? "[sweep] has of, seeds and figures, [sweep.vary] the knobs"
+                                          : "did you mean " + std::string(near) + "?"};
   }
 };
 
@@ -66,14 +66,14 @@ bool adds_up(const std::string& key) { return key == "fault" || key == "link"; }
 
 }  // namespace
 
-std::vector<agent::Fault> take_sweep_table(std::vector<Given>& values, const std::vector<Given>& flags,
-                                           SweepOptions& options) {
-  std::vector<agent::Fault> faults;
+std::vector<agent::ConfigError> take_sweep_table(std::vector<Given>& values, const std::vector<Given>& flags,
+                                                 SweepOptions& options) {
+  std::vector<agent::ConfigError> errors;
   SweepTable table;
   std::erase_if(values, [&](const Given& given) {
     if (!given.key.starts_with(kTable) && given.key != "sweep") return false;
     if (auto wrong = table.read(given)) {
-      faults.push_back({given.where, given.key, std::move(wrong->cause), std::move(wrong->cure)});
+      errors.push_back({given.where, given.key, std::move(wrong->cause), std::move(wrong->cure)});
     }
     return true;
   });
@@ -88,13 +88,13 @@ std::vector<agent::Fault> take_sweep_table(std::vector<Given>& values, const std
     options.figures = std::move(table.figures);
     options.figures_where = std::move(table.figures_where);
   }
-  if (!options.points.empty()) return faults;
+  if (!options.points.empty()) return errors;
   for (SweepAxis& axis : table.axes) {
     const bool set = !adds_up(axis.key) &&
                      std::ranges::any_of(flags, [&](const Given& flag) { return plan_key(flag.key) == axis.key; });
     if (!set) options.axes.push_back(std::move(axis));
   }
-  return faults;
+  return errors;
 }
 
 }  // namespace hearsay::experiments

@@ -20,8 +20,8 @@ namespace hearsay::experiments {
 // `flags` does not vary. If `options` vary a setting, their values are used. Points in `options` replace all axes.
 // If neither names figures, those of [measure] are recorded. Returns all that is wrong with the table, whatever
 // the options say.
-[[nodiscard]] std::vector<agent::Fault> take_sweep_table(std::vector<agent::Given>& values,
-                                                         const std::vector<agent::Given>& flags,
-                                                         SweepOptions& options);
+[[nodiscard]] std::vector<agent::ConfigError> take_sweep_table(std::vector<agent::Given>& values,
+                                                               const std::vector<agent::Given>& flags,
+                                                               SweepOptions& options);
 
 }  // namespace hearsay::experiments

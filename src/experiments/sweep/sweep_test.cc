@@ -27,7 +27,7 @@ SweepOptions words_of(std::vector<std::string> vary) {
 
 TEST(Sweep, a_grid_has_every_combination_the_last_knob_fastest) {
   const auto loaded = make_sweep(words_of({"fanout=1, 2", "mode=push,pull"}));
-  ASSERT_TRUE(loaded.faults.empty());
+  ASSERT_TRUE(loaded.errors.empty());
   EXPECT_THAT(loaded.sweep.keys, ElementsAre("fanout", "mode"));
   EXPECT_THAT(loaded.sweep.points, ElementsAre(ElementsAre("1", "push"), ElementsAre("1", "pull"),
                                                ElementsAre("2", "push"), ElementsAre("2", "pull")));
@@ -40,10 +40,10 @@ TEST(Sweep, a_list_has_the_points_that_were_given) {
   SweepOptions words = words_of({});
   words.points = {"nodes=100,fanout=2", "nodes=1000,fanout=3"};
   const auto loaded = make_sweep(words);
-  ASSERT_TRUE(loaded.faults.empty());
+  ASSERT_TRUE(loaded.errors.empty());
   EXPECT_THAT(loaded.sweep.points, ElementsAre(ElementsAre("100", "2"), ElementsAre("1000", "3")));
   words.points.push_back("fanout=3,nodes=1000");
-  EXPECT_EQ(make_sweep(words).faults.size(), 1u);
+  EXPECT_EQ(make_sweep(words).errors.size(), 1u);
 }
 
 constexpr const char* kPlan = R"([cluster]
@@ -63,20 +63,20 @@ TEST(Sweep, flags_win_over_the_table_of_the_file) {
     EXPECT_TRUE(wrong.empty()) << describe(wrong[0]);
     words.values.insert(words.values.end(), flags.begin(), flags.end());
     auto loaded = make_sweep(words);
-    EXPECT_TRUE(loaded.faults.empty()) << describe(loaded.faults[0]);
+    EXPECT_TRUE(loaded.errors.empty()) << describe(loaded.errors[0]);
     return std::move(loaded.sweep);
   };
   SweepOptions words;
   words.seeds = 5;
   words.figures = {"false_deaths"};
   words.vary = {"network.loss=0.2", "network.jitter=1ms,2ms"};
-  auto one = swept(words, {});
-  EXPECT_EQ(one.seeds, 5u);
-  EXPECT_EQ(one.figures.front(), "false_deaths");
-  EXPECT_THAT(one.keys, ElementsAre("swim.suspicion_mult", "network.loss", "network.jitter"));
-  EXPECT_THAT(one.points.back(), ElementsAre("9", "0.2", "2ms"));
-  one = swept({}, {{"network.loss", "--loss", std::string("0.3")}});
-  EXPECT_THAT(one.keys, ElementsAre("swim.suspicion_mult")) << "a knob that is set does not vary";
+  auto serial = swept(words, {});
+  EXPECT_EQ(serial.seeds, 5u);
+  EXPECT_EQ(serial.figures.front(), "false_deaths");
+  EXPECT_THAT(serial.keys, ElementsAre("swim.suspicion_mult", "network.loss", "network.jitter"));
+  EXPECT_THAT(serial.points.back(), ElementsAre("9", "0.2", "2ms"));
+  serial = swept({}, {{"network.loss", "--loss", std::string("0.3")}});
+  EXPECT_THAT(serial.keys, ElementsAre("swim.suspicion_mult")) << "a knob that is set does not vary";
   words = {};
   words.points = {"nodes=6", "nodes=7"};
   EXPECT_THAT(swept(words, {}).keys, ElementsAre("nodes")) << "a list of points leaves no axes";
@@ -87,7 +87,7 @@ TEST(Sweep, an_interrupted_sweep_keeps_what_it_has) {
   words.values = {{"nodes", "--nodes", "100000"}};
   words.seeds = 1000;
   const auto loaded = make_sweep(words);
-  ASSERT_TRUE(loaded.faults.empty());
+  ASSERT_TRUE(loaded.errors.empty());
   std::vector<std::size_t> todo(loaded.sweep.runs());
   for (std::size_t i = 0; i < todo.size(); ++i) todo[i] = i;
   Rows rows;

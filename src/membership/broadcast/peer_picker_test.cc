@@ -126,11 +126,11 @@ TEST(PickPeers, the_same_seed_picks_the_same) {
   Cluster cluster(100);
   std::vector<MemberId> first;
   std::vector<MemberId> second;
-  base::Rng one(3);
-  base::Rng two(3);
+  base::Rng first_rng(3);
+  base::Rng second_rng(3);
   for (int i = 0; i < 20; ++i) {
-    pick_peers(*cluster.table, one, 3, everybody, first);
-    pick_peers(*cluster.table, two, 3, everybody, second);
+    pick_peers(*cluster.table, first_rng, 3, everybody, first);
+    pick_peers(*cluster.table, second_rng, 3, everybody, second);
     EXPECT_EQ(first, second);
   }
 }

@@ -63,11 +63,11 @@ class Outsiders {
   };
   const Entry* find(const Address& place) const {
     const auto found =
-        std::ranges::find_if(entries_, [&](const Entry& one) { return same_place(one.place, place); });
+        std::ranges::find_if(entries_, [&](const Entry& entry) { return same_place(entry.place, place); });
     return found == entries_.end() ? nullptr : &*found;
   }
   void keep(const Entry entry) {
-    std::erase_if(entries_, [&](const Entry& one) { return same_place(one.place, entry.place); });
+    std::erase_if(entries_, [&](const Entry& known) { return same_place(known.place, entry.place); });
     if (entries_.size() == kMax) entries_.erase(entries_.begin());
     entries_.push_back(entry);
   }

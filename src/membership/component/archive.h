@@ -24,69 +24,69 @@ class HashArchive {
  public:
   template <class... Field>
   void operator()(Field&... field) {
-    (one(field), ...);
+    (add(field), ...);
   }
   std::uint64_t value() const { return hash_.value(); }
 
  private:
   template <class T>
   requires std::integral<T> || std::is_enum_v<T>
-  void one(T value) { hash_.add(static_cast<std::uint64_t>(value)); }
+  void add(T value) { hash_.add(static_cast<std::uint64_t>(value)); }
   template <class Tag, class Rep>
-  void one(const Strong<Tag, Rep>& id) {
-    one(id.value);
+  void add(const Strong<Tag, Rep>& id) {
+    add(id.value);
   }
-  void one(double value) { hash_.add(std::bit_cast<std::uint64_t>(value)); }
-  void one(const MemberId& id) { (*this)(id.index, id.reuse); }
-  void one(const Time& time) { one(time.time_since_epoch().count()); }
-  void one(const Duration& duration) { one(duration.count()); }
-  void one(const std::string& text) { hash_.add(std::string_view(text)); }
-  void one(const Bytes& bytes) { hash_.add(ByteView(bytes)); }
-  void one(const Address& address) {
+  void add(double value) { hash_.add(std::bit_cast<std::uint64_t>(value)); }
+  void add(const MemberId& id) { (*this)(id.index, id.reuse); }
+  void add(const Time& time) { add(time.time_since_epoch().count()); }
+  void add(const Duration& duration) { add(duration.count()); }
+  void add(const std::string& text) { hash_.add(std::string_view(text)); }
+  void add(const Bytes& bytes) { hash_.add(ByteView(bytes)); }
+  void add(const Address& address) {
     hash_.add(address.ip_view());
     (*this)(address.port, address.scope);
   }
   template <class T>
-  void one(std::optional<T>& value) {
-    one(value.has_value());
-    if (value) one(*value);
+  void add(std::optional<T>& value) {
+    add(value.has_value());
+    if (value) add(*value);
   }
   template <class A, class B>
-  void one(std::pair<A, B>& both) {
+  void add(std::pair<A, B>& both) {
     (*this)(both.first, both.second);
   }
   template <class A, class B>
-  void one(std::pair<const A, B>& both) {
+  void add(std::pair<const A, B>& both) {
     A key = both.first;
     (*this)(key, both.second);
   }
   template <class T>
-  void one(std::vector<T>& items) {
+  void add(std::vector<T>& items) {
     sequence(items);
   }
   template <class T>
-  void one(std::deque<T>& items) {
+  void add(std::deque<T>& items) {
     sequence(items);
   }
   template <class T, std::size_t N>
-  void one(std::array<T, N>& items) {
+  void add(std::array<T, N>& items) {
     sequence(items);
   }
   template <class T>
-  void one(std::set<T>& items) {
+  void add(std::set<T>& items) {
     sequence(items);
   }
   template <class K, class V, class C>
-  void one(std::map<K, V, C>& items) {
+  void add(std::map<K, V, C>& items) {
     sequence(items);
   }
   template <class T>
   requires requires(T& part, HashArchive& archive) { part.fields(archive); }
-  void one(T& part) { part.fields(*this); }
+  void add(T& part) { part.fields(*this); }
   template <class Items>
   void sequence(Items& items) {
-    one(items.size());
-    for (auto& item : items) one(item);
+    add(items.size());
+    for (auto& item : items) add(item);
   }
   base::Hasher hash_;
 };

@@ -33,6 +33,9 @@ namespace hearsay::component {
 using table::Claim;
 using table::Outcome;
 
+// Whether this node has opened the stream. The driver gives odd ids to those that it accepts (hearsay/ids.h).
+constexpr bool is_outbound(StreamId stream) { return stream.value % 2 == 0; }
+
 // Where a message came from.
 struct Origin {
   Address from;
@@ -50,7 +53,7 @@ struct Origin {
   bool may_be_from(std::string_view name) const { return sender == nullptr || sender->name == name; }
   bool is_stream() const { return stream.value != 0; }
   // On a stream that we opened.
-  bool answers_us() const { return is_stream() && stream.value % 2 == 0; }
+  bool answers_us() const { return is_stream() && is_outbound(stream); }
 };
 
 // The outcomes that all components are still to hear of, in order. Claims made meanwhile join the queue. It also
@@ -133,36 +136,16 @@ struct Context {
       return {};
     }
     const auto* alive = std::get_if<table::AliveClaim>(&claim.body);
-    if (keys != nullptr && alive != nullptr && claim.kind != Claim::Kind::own && !is_proven(claim, *alive))
-      return {};
-    if (alive != nullptr && claim.kind != Claim::Kind::own && admission != nullptr) {
-      if (auto reason = admission->refuses(config.admission, members, *alive)) {
-        counters.add(Count::dropped_admission);
-        admission->refused(now, out, *alive, claim.evidence.heard_from, *std::move(reason));
-        return {};
-      }
-      if (admission->outsiders.bars(now.steady, Address::from_ip(alive->addr, alive->port))) {
-        counters.add(Count::dropped_admission);
-        return {};
-      }
-      if (claim.trust == table::Trust::member && !members.find(alive->name).valid() &&
-          !admission->newcomers.spend(now.steady, claim.evidence.heard_from)) {
-        claim.trust = table::Trust::stranger;
-      }
-    }
+    if (alive != nullptr && claim.kind != Claim::Kind::own && !admit(claim, *alive)) return {};
     const bool is_invisible = keys != nullptr && alive != nullptr && changes_only_link_key(*alive);
     Outcome outcome = members.zones().is_on() ? apply_in_zones(members, now, claim) : members.apply(now, claim);
     if (is_invisible && outcome.what == MemberChange::What::updated) outcome.what.reset();
+    // Only hearsay has identities, so the member need not show that it understands our extensions.
     if (keys != nullptr && alive != nullptr && outcome.accepted())
       members.heard_extension(outcome.member, true, true);
     if (outcome.absurd) counters.add(Count::dropped_incarnation);
-    if (alive != nullptr && !outcome.member.valid() && members.size() >= config.limits.members_max) {
-      counters.add(Count::dropped_members_limit);
-      if (admission != nullptr) {
-        admission->refused(now, out, *alive, claim.evidence.heard_from,
-                           "the table is full: limits.members_max is " + std::to_string(config.limits.members_max));
-      }
-    }
+    if (alive != nullptr && !outcome.member.valid() && members.size() >= config.limits.members_max)
+      report_full_table(claim, *alive);
     outcome.claim = nullptr;  // it moves into the queue
     // No component reacts to refused claims, and a hostile table causes many. The exception: a member whose
     // incarnation is far above ours is asked for it.
@@ -172,6 +155,37 @@ struct Context {
   }
 
   Time after(Duration duration) const { return later(now.steady, duration); }
+
+ private:
+  // Whether another node's claim may reach the table. It may lower the trust in the claim.
+  bool admit(Claim& claim, const table::AliveClaim& alive) {
+    if (keys != nullptr && !is_proven(claim, alive)) return false;
+    if (admission == nullptr) return true;
+    if (auto reason = admission->refuses(config.admission, members, alive)) {
+      counters.add(Count::dropped_admission);
+      admission->refused(now, out, alive, claim.evidence.heard_from, *std::move(reason));
+      return false;
+    }
+    // Peers may still gossip about a node that we have found to be in another cluster.
+    if (admission->outsiders.bars(now.steady, Address::from_ip(alive.addr, alive.port))) {
+      counters.add(Count::dropped_admission);
+      return false;
+    }
+    // A member's address can be forged, so it vouches for only a limited number of newcomers. Further ones must
+    // answer us before they get a row.
+    if (claim.trust == table::Trust::member && !members.find(alive.name).valid() &&
+        !admission->newcomers.spend(now.steady, claim.evidence.heard_from)) {
+      claim.trust = table::Trust::stranger;
+    }
+    return true;
+  }
+  void report_full_table(const Claim& claim, const table::AliveClaim& alive) {
+    counters.add(Count::dropped_members_limit);
+    if (admission != nullptr) {
+      admission->refused(now, out, alive, claim.evidence.heard_from,
+                         "the table is full: limits.members_max is " + std::to_string(config.limits.members_max));
+    }
+  }
 };
 
 // How far this sender is trusted to bring unknown members into the table. A member's datagrams come from exactly
@@ -222,6 +236,11 @@ inline table::Authority authority_of(const Origin& origin, const Address& owner)
   if (!origin.is_stream()) return table::Authority::anybody;
   if (same_ip(origin.from, owner)) return table::Authority::owner;
   return origin.answers_us() ? table::Authority::answer : table::Authority::anybody;
+}
+
+// Whether this node has started with the saved state of an earlier run.
+inline bool has_restarted(const Context& context) {
+  return context.config.first_incarnation > Config{}.first_incarnation;
 }
 
 // How often a rumor is sent in a cluster of the present size.

@@ -2,14 +2,19 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "membership/table/member_table.h"
 
 namespace hearsay::component {
 
 // With its name, because another node may have the address now. A join skips a bare address whose member is up.
+inline std::string join_target(std::string_view name, const Address& address) {
+  return std::string(name) + "/" + to_string(address);
+}
+
 inline std::string join_target(const table::MemberTable& members, MemberId member) {
-  return std::string(members.name(member)) + "/" + to_string(members.address(member));
+  return join_target(members.name(member), members.address(member));
 }
 
 }  // namespace hearsay::component

@@ -15,8 +15,19 @@ enum class StreamEnd : std::uint8_t {
   hangs,        // the peer accepted the connection, and sent nothing until the deadline
 };
 
-constexpr StreamEnd end_of(NetFault fault) {
-  switch (fault) {
+// What was wrong with a request, as far as that decides a retry or the advice to the user.
+enum class RequestError : std::uint8_t {
+  other,
+  own,            // see StreamEnd::own
+  reset,          // the peer had accepted the connection, and ended it without a word
+  identity,       // one side has no identity that the other accepts
+  unknown_key,    // the answer is encrypted with a key that this node lacks
+  not_encrypted,  // the answer is not encrypted, and this node has a key
+  other_label,
+};
+
+constexpr StreamEnd end_of(NetFault error) {
+  switch (error) {
     case NetFault::refused:
       return StreamEnd::refused;
     case NetFault::unreachable:

@@ -1,5 +1,7 @@
 #include "membership/component/zone_rules.h"
 
+#include <algorithm>
+
 #include "base/base64.h"
 #include "base/hash.h"
 #include "base/types/ephemeral.h"
@@ -23,7 +25,16 @@ std::string make_run(std::uint64_t seed, WallTime start) {
   hash.add(static_cast<std::uint64_t>(start.time_since_epoch() / std::chrono::microseconds(1)));
   Bytes bytes;
   base::ByteWriter(bytes).u64(hash.value());
-  return base::to_base64(bytes).substr(0, kRunBytes);
+  return kRunMark + base::to_base64(bytes).substr(0, kRunBytes - 1);
+}
+
+bool has_far_member_of_earlier_release(const table::MemberTable& members) {
+  return members.zones().is_on() && std::ranges::any_of(members.order(), [&](MemberId id) {
+           if (!members.is_far(id) || !table::is_up(members.row(id).verdict)) return false;
+           // Only members that were known from the start have none, and those run this version.
+           const std::string run = wire::decode_tags(members.meta(id))[kRunTag];
+           return !run.empty() && !run.starts_with(kRunMark);
+         });
 }
 
 namespace {

@@ -12,6 +12,8 @@ Tags own_tags(const Config& config, const table::MemberTable& members, const Tag
 Bytes own_meta(const Config& config, const table::MemberTable& members, const Tags& tags);
 // A value for the run tag. Clocks may start at the same time on every boot, and programs may give the same seed.
 std::string make_run(std::uint64_t seed, WallTime start);
+// Whether a member of another zone is up whose run tag is not from make_run, so that it runs 0.4 or earlier.
+bool has_far_member_of_earlier_release(const table::MemberTable& members);
 
 // MemberTable::apply with two more rules. It also keeps the zones in the table up to date.
 //

@@ -40,65 +40,66 @@ std::optional<Duration> Confirmations::begin(Context& context, MemberId subject,
     cases_.erase(running);  // a lifeline that ended says more than silence
   }
   if (cases_.size() >= kConfirmationsMax) return std::nullopt;
-  Case& one = cases_.emplace_back();
-  one.subject = subject;
-  one.incarnation = Incarnation{context.members.row(subject).incarnation};
-  one.closed = closed;
-  one.number = static_cast<std::uint32_t>(rng_.next()) | 1u;
-  one.began = context.now.steady;
+  Case& inquiry = cases_.emplace_back();
+  inquiry.subject = subject;
+  inquiry.incarnation = Incarnation{context.members.row(subject).incarnation};
+  inquiry.closed = closed;
+  inquiry.number = static_cast<std::uint32_t>(rng_.next()) | 1u;
+  inquiry.began = context.now.steady;
   const auto& swim = context.config.swim;
   // A suspect has been probed for an interval, and silent for a while.
   const Duration left = context.config.crash.silence_max - swim.probe_interval - swim.probe_timeout;
-  one.patience = closed ? swim.probe_timeout : std::max(swim.probe_timeout, left);
-  one.probers.push_back({context.members.self(), false, closed ? std::optional(Finding::refused) : std::nullopt});
-  call(context, one, subject);
+  inquiry.patience = closed ? swim.probe_timeout : std::max(swim.probe_timeout, left);
+  inquiry.probers.push_back(
+      {context.members.self(), false, closed ? std::optional(Finding::refused) : std::nullopt});
+  call(context, inquiry, subject);
   std::size_t called = 0;
   for (const MemberId witness : witnesses) {
     if (context.members.is_self(witness) || !component::speaks_hearsay(context, witness)) continue;
-    call(context, one, witness);
+    call(context, inquiry, witness);
     if (!context.members.is_far(witness)) ++called;
   }
-  call_others(context, one, kCalledAtOnce - std::min(called, kCalledAtOnce));
+  call_others(context, inquiry, kCalledAtOnce - std::min(called, kCalledAtOnce));
   for (const MemberId helper : context.members.zones().helpers) {
-    const bool is_called = std::ranges::find(one.probers, helper, &Prober::member) != one.probers.end();
-    if (!closed && !is_called && context.members.contains(helper)) call(context, one, helper);
+    const bool is_called = std::ranges::find(inquiry.probers, helper, &Prober::member) != inquiry.probers.end();
+    if (!closed && !is_called && context.members.contains(helper)) call(context, inquiry, helper);
   }
-  one.settles = context.after((closed ? Duration{} : one.patience) + answer_time(context));
-  return one.patience;
+  inquiry.settles = context.after((closed ? Duration{} : inquiry.patience) + answer_time(context));
+  return inquiry.patience;
 }
 
-void Confirmations::call(Context& context, Case& one, MemberId member) {
-  one.probers.push_back({member});
+void Confirmations::call(Context& context, Case& inquiry, MemberId member) {
+  inquiry.probers.push_back({member});
   context.counters.add(Count::witnesses_called);
   context.out.send_bare(component::direct_peer(context.members, member),
-                        wire::TcpProbeRequest{one.number, context.config.name, context.members.name(one.subject),
-                                              whole_ms(one.patience)});
+                        wire::TcpProbeRequest{inquiry.number, context.config.name,
+                                              context.members.name(inquiry.subject), whole_ms(inquiry.patience)});
 }
 
-std::size_t Confirmations::call_others(Context& context, Case& one, std::size_t count) {
-  if (count == 0 || one.probers.size() >= kCalledMax) return 0;
+std::size_t Confirmations::call_others(Context& context, Case& inquiry, std::size_t count) {
+  if (count == 0 || inquiry.probers.size() >= kCalledMax) return 0;
   broadcast::pick_peers(
       context.members, rng_, count,
       [&](MemberId id, const table::Row& row) {
-        return table::is_up(row.verdict) && !row.refuses && id != one.subject &&
+        return table::is_up(row.verdict) && !row.refuses && id != inquiry.subject &&
                component::speaks_hearsay(context, id) &&
-               std::ranges::find(one.probers, id, &Prober::member) == one.probers.end();
+               std::ranges::find(inquiry.probers, id, &Prober::member) == inquiry.probers.end();
       },
       picked_);
-  for (const MemberId member : picked_) call(context, one, member);
+  for (const MemberId member : picked_) call(context, inquiry, member);
   return picked_.size();
 }
 
-std::size_t Confirmations::wanted(const Context& context, const Case& one) const {
+std::size_t Confirmations::wanted(const Context& context, const Case& inquiry) const {
   if (context.members.near_up() > kCountedMax) return kProbers;
   const auto is_gone = [&](MemberId id) {
-    const auto prober = std::ranges::find(one.probers, id, &Prober::member);
-    return (prober != one.probers.end() && prober->gone) ||
+    const auto prober = std::ranges::find(inquiry.probers, id, &Prober::member);
+    return (prober != inquiry.probers.end() && prober->gone) ||
            std::ranges::any_of(cases_, [&](const Case& other) { return other.subject == id && other.closed; });
   };
   std::size_t there = 0;
   for (const MemberId id : context.members.nearby()) {
-    const bool up = table::is_up(context.members.row(id).verdict) && id != one.subject;
+    const bool up = table::is_up(context.members.row(id).verdict) && id != inquiry.subject;
     if (up && (context.members.is_self(id) || component::speaks_hearsay(context, id)) && !is_gone(id)) ++there;
   }
   return there < 2 ? 0 : std::min(there, kProbers);
@@ -128,34 +129,34 @@ void Confirmations::take(Context& context, Found found, MemberId prober, Finding
 }
 
 void Confirmations::on_refused(Context& context, MemberId member) {
-  for (Case& one : cases_) {
-    const auto prober = std::ranges::find(one.probers, member, &Prober::member);
-    if (prober == one.probers.end() || prober->gone || prober->found) continue;
+  for (Case& inquiry : cases_) {
+    const auto prober = std::ranges::find(inquiry.probers, member, &Prober::member);
+    if (prober == inquiry.probers.end() || prober->gone || prober->found) continue;
     prober->gone = true;
-    if (member != one.subject) call_others(context, one, 1);
+    if (member != inquiry.subject) call_others(context, inquiry, 1);
   }
 }
 
 void Confirmations::end(MemberId subject) {
-  std::erase_if(cases_, [&](const Case& one) { return one.subject == subject; });
+  std::erase_if(cases_, [&](const Case& inquiry) { return inquiry.subject == subject; });
 }
 
 bool Confirmations::judge(Context& context, Found found) {
-  const Case& one = *found;
+  const Case& inquiry = *found;
   Findings findings;
-  for (const Prober& prober : one.probers) {
+  for (const Prober& prober : inquiry.probers) {
     if (!prober.found) {
       findings.missing += prober.gone ? 0 : 1;
     } else if (*prober.found == Finding::accepts || *prober.found == Finding::answers) {
       ++findings.lives;
-    } else if (*prober.found == Finding::refused || !one.closed) {
+    } else if (*prober.found == Finding::refused || !inquiry.closed) {
       ++findings.agree;
     }
   }
-  const bool due = context.now.steady >= one.settles;
+  const bool due = context.now.steady >= inquiry.settles;
   // A firewall may refuse for a moment what it lets through later. So wait as long as for a silence.
-  if (!one.closed && !due) ++findings.missing;
-  const Ruling ruling = rule(findings, wanted(context, one), due);
+  if (!inquiry.closed && !due) ++findings.missing;
+  const Ruling ruling = rule(findings, wanted(context, inquiry), due);
   if (ruling == Ruling::open) return true;
   const Case over = std::move(*found);
   cases_.erase(found);
@@ -163,23 +164,24 @@ bool Confirmations::judge(Context& context, Found found) {
   return false;
 }
 
-void Confirmations::declare_dead(Context& context, const Case& one) {
-  if (!context.members.contains(one.subject)) return;
-  const auto& row = context.members.row(one.subject);
+void Confirmations::declare_dead(Context& context, const Case& inquiry) {
+  if (!context.members.contains(inquiry.subject)) return;
+  const auto& row = context.members.row(inquiry.subject);
   // It has sent something since.
-  if (row.incarnation != one.incarnation.value || row.last_contact >= one.began) return;
+  if (row.incarnation != inquiry.incarnation.value || row.last_contact >= inquiry.began) return;
   // A prober has told us why it is silent.
-  if (!one.closed && context.members.is_excused(context.now.steady, one.subject)) return;
-  table::Claim claim{table::DeadClaim{context.members.name(one.subject), one.incarnation, context.config.name}, {}};
+  if (!inquiry.closed && context.members.is_excused(context.now.steady, inquiry.subject)) return;
+  table::Claim claim{
+      table::DeadClaim{context.members.name(inquiry.subject), inquiry.incarnation, context.config.name}, {}};
   const auto found = [](Finding finding) {
     return [finding](const Prober& prober) { return prober.found == finding; };
   };
-  const auto others = std::span(one.probers).subspan(1);
+  const auto others = std::span(inquiry.probers).subspan(1);
   const bool refused = std::ranges::any_of(others, found(Finding::refused));
   const auto agrees = found(refused ? Finding::refused : Finding::silent);
   claim.evidence.source = refused ? Evidence::Source::refused : Evidence::Source::unreachable;
   claim.evidence.accuser = context.config.name;
-  for (const Prober& prober : one.probers) {
+  for (const Prober& prober : inquiry.probers) {
     if (agrees(prober) && !context.members.is_self(prober.member) && context.members.contains(prober.member))
       claim.evidence.confirmers.emplace_back(context.members.name(prober.member));
   }
@@ -209,7 +211,7 @@ void Confirmations::on_time(Context& context) {
 
 Time Confirmations::next_deadline() const {
   Time next = kNever;
-  for (const Case& one : cases_) next = first_of(next, one.settles);
+  for (const Case& inquiry : cases_) next = first_of(next, inquiry.settles);
   return next;
 }
 

@@ -53,7 +53,7 @@ class Confirmations {
   void on_refused(component::Context& context, MemberId member);
   // The member is up again, or known to be down.
   void end(MemberId subject);
-  // This process was paused: answers that we missed are not the others' fault.
+  // This process was paused: answers that we missed say nothing about the others.
   void on_pause() { cases_.clear(); }
   bool runs(MemberId subject) const { return std::ranges::find(cases_, subject, &Case::subject) != cases_.end(); }
   void on_time(component::Context& context);
@@ -90,15 +90,15 @@ class Confirmations {
   };
   using Found = std::vector<Case>::iterator;
   Found find(MemberId subject);
-  void call(component::Context& context, Case& one, MemberId member);
+  void call(component::Context& context, Case& inquiry, MemberId member);
   // Returns how many could be asked.
-  std::size_t call_others(component::Context& context, Case& one, std::size_t count);
+  std::size_t call_others(component::Context& context, Case& inquiry, std::size_t count);
   void take(component::Context& context, Found found, MemberId prober, wire::Finding finding);
   // How many have to agree; 0 if there are too few nodes.
-  std::size_t wanted(const component::Context& context, const Case& one) const;
+  std::size_t wanted(const component::Context& context, const Case& inquiry) const;
   // Returns false if the case has ended with a ruling.
   bool judge(component::Context& context, Found found);
-  static void declare_dead(component::Context& context, const Case& one);
+  static void declare_dead(component::Context& context, const Case& inquiry);
 
   base::Rng rng_;
   std::vector<Case> cases_;

@@ -129,7 +129,10 @@ bool Detector::on_message(Context& context, const Origin& origin, const wire::Ha
 
 void Detector::on_message(Context& context, const Origin& origin, const wire::Farewell& farewell) {
   const MemberId member = lifelines_.on_farewell(context, origin.stream, restarts_);
-  if (farewell.returns && context.members.contains(member)) excuse(context, member, Evidence::Source::restarts);
+  if (!farewell.returns || !context.members.contains(member)) return;
+  // A partition has delayed it. Taken for the next run, it would make that run's crash look like a shutdown.
+  if (farewell.incarnation && farewell.incarnation->value < context.members.row(member).incarnation) return;
+  excuse(context, member, Evidence::Source::restarts);
 }
 
 void Detector::say_goodbye(Context& context) {
@@ -228,8 +231,8 @@ bool Detector::is_heir(const Context& context, MemberId subject) {
          std::ranges::none_of(watchers, [&](MemberId id) { return table::is_up(context.members.row(id).verdict); });
 }
 
-void Detector::on_send_failed(Context& context, const Address& to, NetFault fault) {
-  if (fault != NetFault::refused) return;
+void Detector::on_send_failed(Context& context, const Address& to, NetFault error) {
+  if (error != NetFault::refused) return;
   context.members.for_each_at(to, [&](MemberId id) {
     if (context.members.is_self(id)) return;
     context.members.refused(id);
@@ -343,7 +346,7 @@ void Detector::on_message(Context& context, const Origin& origin, const wire::De
 // fail and return. Then the news of its death would circulate for ever between nodes that believe it again and
 // others. That is over when the member begins its next generation.
 bool Detector::has_returned(const Context& context, std::string_view name) {
-  std::erase_if(returns_, [&](const Return& one) { return context.now.steady - one.at > kOldNews; });
+  std::erase_if(returns_, [&](const Return& returned) { return context.now.steady - returned.at > kOldNews; });
   return std::ranges::find(returns_, context.members.find(name), &Return::member) != returns_.end();
 }
 
@@ -353,7 +356,7 @@ void Detector::on_outcome(Context& context, const Outcome& outcome) {
   restarts_.on_outcome(context, outcome);
   tell_on(context, outcome);
   const MemberId member = outcome.member;
-  if (outcome.raised) std::erase_if(returns_, [&](const Return& one) { return one.member == member; });
+  if (outcome.raised) std::erase_if(returns_, [&](const Return& returned) { return returned.member == member; });
   switch (change_in(context, outcome)) {
     case Change::recalled:
       return plan_review(context, kReviewPause);

@@ -60,7 +60,7 @@ class Detector {
   // In the heartbeat protocol, which does not gossip verdicts by itself.
   void on_message(component::Context& context, const component::Origin& origin, const wire::Dead& dead);
   void on_stream_end(component::Context& context, StreamId stream, component::StreamEnd how);
-  void on_send_failed(component::Context& context, const Address& to, NetFault fault);
+  void on_send_failed(component::Context& context, const Address& to, NetFault error);
   // This member has been silent for long. If this node watches it, it probes its address.
   void doubt(component::Context& context, MemberId member);
   void on_outcome(component::Context& context, const component::Outcome& outcome);

@@ -312,7 +312,7 @@ TEST_P(CrashTest, forged_refusals_are_no_crash) {
   cluster(5);
   for (int i = 0; i < 50; ++i) {
     for (std::size_t node = 0; node < 4; ++node)
-      link.feed(node, [&](Node& one) { one.on_send_failed(link.now(), tests::ip(6), NetFault::refused); });
+      link.feed(node, [&](Node& fed) { fed.on_send_failed(link.now(), tests::ip(6), NetFault::refused); });
     link.pass(milliseconds(100));
   }
   expect_no_verdict(5);

@@ -37,6 +37,9 @@ class IsolationDetector {
   };
   // Whether the failure is explained by something else than the network.
   bool has_ended(const component::Outcome& outcome) const;
+  void track_stopping(const component::Outcome& outcome, bool forgotten);
+  void drop_past_losses(Time now, const component::Outcome& outcome, bool forgotten);
+  void add_loss(component::Context& context, MemberId member, std::uint32_t up);
   void end_doubt(component::Context& context, const char* why);
 
   std::set<MemberId> stopping_;  // members that are up, and have announced a restart

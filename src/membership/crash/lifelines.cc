@@ -96,8 +96,8 @@ bool Lifelines::has_room_for(const Context& context, MemberId watcher) const {
   if (inbound_.size() >= kInboundMax) return false;
   const Address there = context.members.address(watcher);
   if (is_own_ip(context.config, there)) return true;  // the whole cluster may run on this machine
-  const auto same_machine = std::ranges::count_if(inbound_, [&](const Inbound& one) {
-    return context.members.contains(one.watcher) && same_ip(context.members.address(one.watcher), there);
+  const auto same_machine = std::ranges::count_if(inbound_, [&](const Inbound& inbound) {
+    return context.members.contains(inbound.watcher) && same_ip(context.members.address(inbound.watcher), there);
   });
   return static_cast<std::size_t>(same_machine) < kInboundOfMachine;
 }
@@ -167,7 +167,7 @@ void Lifelines::maybe_join(const Context& context, const Line& line) {
 }
 
 Lifelines::Refused Lifelines::on_stream_end(const Context& context, StreamId stream, StreamEnd how) {
-  std::erase_if(inbound_, [&](const Inbound& one) { return one.stream == stream; });
+  std::erase_if(inbound_, [&](const Inbound& inbound) { return inbound.stream == stream; });
   const auto line = find(stream);
   if (line == lines_.end()) return {};
   line->stream = {};
@@ -186,14 +186,15 @@ Lifelines::Refused Lifelines::on_stream_end(const Context& context, StreamId str
 }
 
 void Lifelines::say_goodbye(Context& context, bool returns) {
-  for (const Inbound& one : inbound_) context.out.answer(one.stream, wire::Farewell{returns});
+  const wire::Farewell farewell{returns, Incarnation{context.members.self_row().incarnation}};
+  for (const Inbound& inbound : inbound_) context.out.answer(inbound.stream, farewell);
   inbound_.clear();
 }
 
 void Lifelines::let_go(Context& context, MemberId watcher) {
-  std::erase_if(inbound_, [&](const Inbound& one) {
-    if (one.watcher == watcher) context.out.close(one.stream);
-    return one.watcher == watcher;
+  std::erase_if(inbound_, [&](const Inbound& inbound) {
+    if (inbound.watcher == watcher) context.out.close(inbound.stream);
+    return inbound.watcher == watcher;
   });
 }
 

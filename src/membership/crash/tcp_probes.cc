@@ -100,7 +100,7 @@ const TcpProbes::TcpProbe* TcpProbes::on_stream_end(const Context& context, Stre
     case StreamEnd::closed:
     case StreamEnd::hangs:
       return end(context, *found, Finding::accepts);
-    case StreamEnd::own:  // a fault of our own, which says nothing about the member
+    case StreamEnd::own:  // an error of our own, which says nothing about the member
       tcp_probes_.erase(found);
       return nullptr;
     case StreamEnd::unreachable:

@@ -41,13 +41,13 @@ TEST_F(RingTest, whom_i_watch_knows_that_i_do) {
         const auto machine = static_cast<std::uint8_t>(1 + rng.bounded(machines));
         add_on(machine, "m" + std::to_string(rng.bounded(1u << 30)));
       }
-      for (const MemberId one : table->order()) {
-        const Names watched = named(around(one).watched());
-        EXPECT_EQ(around(one).watchers().size(), std::min<std::size_t>(members - 1, kWatchers));
+      for (const MemberId id : table->order()) {
+        const Names watched = named(around(id).watched());
+        EXPECT_EQ(around(id).watchers().size(), std::min<std::size_t>(members - 1, kWatchers));
         for (const MemberId other : table->order()) {
-          const bool is_watcher = named(around(other).watchers()).contains(std::string(table->name(one)));
+          const bool is_watcher = named(around(other).watchers()).contains(std::string(table->name(id)));
           ASSERT_EQ(watched.contains(std::string(table->name(other))), is_watcher)
-              << members << " members on " << machines << " machines: does " << table->name(one) << " watch "
+              << members << " members on " << machines << " machines: does " << table->name(id) << " watch "
               << table->name(other) << "?";
         }
       }

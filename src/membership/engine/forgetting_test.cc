@@ -85,7 +85,7 @@ TEST_P(ForgettingTest, a_member_may_be_forgotten_at_every_moment_of_every_comman
 }
 
 INSTANTIATE_TEST_SUITE_P(Families, ForgettingTest, testing::Values(Family::swim, Family::heartbeat),
-                         [](const auto& one) { return std::string(name_of(one.param)); });
+                         [](const auto& tested) { return std::string(name_of(tested.param)); });
 
 TEST(Sweep, members_that_have_ended_before_anybody_watched_them_are_found_within_seconds) {
   tests::Link link;

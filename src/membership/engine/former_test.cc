@@ -121,7 +121,7 @@ TEST_P(FormerInSwimTest, two_restarted_nodes_still_find_a_third_one_failed) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Swim, FormerInSwimTest, testing::Values(Family::swim),
-                         [](const auto& one) { return std::string(name_of(one.param)); });
+                         [](const auto& tested) { return std::string(name_of(tested.param)); });
 
 TEST_P(FormerTest, a_member_that_did_not_return_can_be_forced_to_leave) {
   kill_all();
@@ -147,7 +147,7 @@ TEST_P(FormerTest, a_node_that_is_back_alone_looks_for_its_cluster_no_longer_tha
 }
 
 INSTANTIATE_TEST_SUITE_P(Families, FormerTest, testing::Values(Family::swim, Family::heartbeat),
-                         [](const auto& one) { return std::string(name_of(one.param)); });
+                         [](const auto& tested) { return std::string(name_of(tested.param)); });
 
 }  // namespace
 }  // namespace hearsay::engine

@@ -87,7 +87,12 @@ bool HeartbeatProtocol::is_welcome(Context& context, const Origin& origin, const
     if (message.type != HearsayType::echo) context.counters.add(Count::dropped_unexpected);
     return false;
   }
-  if (!sender.valid()) return true;
+  // A sender that is not in the table has no replay window yet.
+  return !sender.valid() || accept_from_member(context, origin, message, sender, answers);
+}
+
+bool HeartbeatProtocol::accept_from_member(Context& context, const Origin& origin, const wire::Heartbeat& message,
+                                           MemberId sender, bool answers) {
   const auto& row = context.members.row(sender);
   const bool here = same_place(context.members.address(sender), origin.from);
   // A generation that we do not know yet does not move the window, or the present one would be locked out.
@@ -211,12 +216,15 @@ std::optional<std::string> HeartbeatProtocol::on_answer(Context& context, const 
   if (heard == nullptr || heard->type != HearsayType::join_reply) return "the peer answered with another message";
   if (moves_.on_answer(context, origin.stream)) return std::nullopt;
   join_.on_answer(context, origin.stream);
-  // A peer that remembers our previous run tells us of all members that are up. Any other one that we knew then is
-  // gone, because failed, left and forgotten members are not told of.
+  // A peer that remembers our previous run tells us of all members that are up or failed. Any other one that we
+  // knew then is gone. The failed ones must stay, because they may be the other side of a partition.
   const auto own = std::ranges::find(heard->entries, context.config.name, &wire::HeartbeatEntry::name);
   if (own != heard->entries.end() && own->generation.value != 0 &&
-      own->generation < context.config.first_incarnation)
-    former_.keep_only([](std::string_view) { return false; });
+      own->generation < context.config.first_incarnation) {
+    const auto is_failed = [&](std::string_view name) { return std::ranges::count(heard->failed, name) > 0; };
+    former_.keep_only(is_failed);
+    former_.fail_now(context, is_failed);
+  }
   catch_up_.on_answer(origin.stream);
   rejoin_.on_heard(context.now.steady);
   join_request_.on_answer(context, origin, *heard);
@@ -307,7 +315,7 @@ void HeartbeatProtocol::why(Context& context, const hearsay::Why& command) {
 }
 
 std::optional<Error> HeartbeatProtocol::force_leave(Context& context, std::string_view name, bool prune) {
-  if (auto fault = component::not_forced(context.members, name)) return fault;
+  if (auto error = component::not_forced(context.members, name)) return error;
   const MemberId id = context.members.find(name);
   const auto& row = context.members.row(id);
   if (table::is_up(row.verdict)) {

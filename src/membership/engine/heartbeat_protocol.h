@@ -35,9 +35,10 @@ class HeartbeatProtocol final : public MembershipProtocol {
   bool on_request(Context& context, const Origin& origin, const wire::StreamMessage& message) override;
   std::optional<std::string> on_answer(Context& context, const Origin& origin,
                                        const wire::StreamMessage& message) override;
-  void on_stream_end(Context& context, StreamId stream, const std::string& why, component::StreamEnd how) override {
+  void on_stream_end(Context& context, StreamId stream, const std::string& why, component::StreamEnd how,
+                     component::RequestError error) override {
     moves_.on_stream_end(context, stream, how);
-    join_.on_stream_end(context, stream, why);
+    join_.on_stream_end(context, stream, why, error);
     catch_up_.on_stream_end(stream);
   }
   void on_reply(Context& context, CallId call, const Reply& reply) override;
@@ -75,6 +76,9 @@ class HeartbeatProtocol final : public MembershipProtocol {
   const wire::Heartbeat* read(Context& context, const Origin& origin, ByteView payload, bool& answered);
   // Returns false for messages of strangers, and for those that were received before.
   bool is_welcome(Context& context, const Origin& origin, const wire::Heartbeat& message);
+  // Returns false for a replay. Any other message from the member's own address counts as a sign of life.
+  bool accept_from_member(Context& context, const Origin& origin, const wire::Heartbeat& message, MemberId sender,
+                          bool answers);
   // A message told something about us that we believe only in an answer, so we ask its sender.
   void ask_doubted(Context& context);
   void on_refused(Context& context, const wire::Heartbeat& message);

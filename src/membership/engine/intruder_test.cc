@@ -4,6 +4,7 @@
 #include "membership/component/lamport_clock.h"
 #include "membership/table/precedence.h"
 #include "support/component_fixture.h"
+#include "support/encoded.h"
 #include "support/link.h"
 #include "wire/memberlist.h"
 #include "wire/serf.h"
@@ -13,13 +14,7 @@ namespace {
 
 using std::chrono::seconds;
 
-template <class Message>
-Bytes encoded(const Message& message) {
-  Bytes bytes;
-  base::ByteWriter writer(bytes);
-  wire::encode(writer, message);
-  return bytes;
-}
+using tests::encoded;
 
 class IntruderTest : public testing::TestWithParam<Family> {
  protected:
@@ -145,9 +140,9 @@ TEST_P(IntruderTest, nobody_takes_a_healthy_members_name) {
 TEST_P(IntruderTest, clusters_with_names_are_not_joined_by_a_node_without_one) {
   tests::Link both;
   for (std::uint8_t last = 1; last <= 5; ++last) {
-    Config one = config();
-    if (last != 5) one.cluster = last <= 2 ? "red" : "blue";
-    both.add(one, last);
+    Config own_config = config();
+    if (last != 5) own_config.cluster = last <= 2 ? "red" : "blue";
+    both.add(own_config, last);
   }
   both.join(1, 1);
   both.join(3, 3);

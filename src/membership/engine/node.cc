@@ -16,16 +16,16 @@ Node::~Node() = default;
 Result<std::unique_ptr<Node>> Node::create(const Config& config, const Resources& resources, Now now) {
   std::string causes;
   std::string cures;
-  for (const auto& fault : validate(config)) {
-    causes += (causes.empty() ? "" : "; ") + fault.key + ": " + fault.cause;
-    cures += (cures.empty() ? "" : "; ") + fault.key + ": " + fault.cure;
+  for (const auto& error : validate(config)) {
+    causes += (causes.empty() ? "" : "; ") + error.key + ": " + error.cause;
+    cures += (cures.empty() ? "" : "; ") + error.key + ": " + error.cure;
   }
   if (!causes.empty()) return fail(Errc::invalid_config, std::move(causes), std::move(cures));
   if (!config.crypto.keys.empty() && (resources.aead == nullptr || resources.nonces == nullptr)) {
     return fail(Errc::invalid_config, "keys are configured, but no encryption was passed in",
                 "pass Resources::aead and Resources::nonces");
   }
-  if (auto fault = services::identity::fault_at_start(config, resources)) return Failure(*std::move(fault));
+  if (auto error = services::identity::validate_start(config, resources)) return Failure(*std::move(error));
   std::unique_ptr<Node> node(new Node);
   node->router_ = std::make_unique<engine::Router>(config, resources, now);
   return node;
@@ -36,7 +36,7 @@ void Node::on_stream(Now now, const StreamInput& input) { router_->on_stream(now
 void Node::on_time(Now now) { router_->on_time(now); }
 void Node::on_command(Now now, const Command& command) { router_->on_command(now, command); }
 void Node::on_reply(Now now, CallId call, const Reply& reply) { router_->on_reply(now, call, reply); }
-void Node::on_send_failed(Now now, const Address& to, NetFault fault) { router_->on_send_failed(now, to, fault); }
+void Node::on_send_failed(Now now, const Address& to, NetFault error) { router_->on_send_failed(now, to, error); }
 
 std::span<const Action> Node::actions() const { return router_->actions(); }
 Time Node::next_deadline() const { return router_->next_deadline(); }

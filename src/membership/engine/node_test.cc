@@ -65,7 +65,7 @@ TEST(Node, a_question_can_be_asked_as_a_command) {
   EXPECT_EQ(std::any_cast<ReadState::Answer>(end.answer).value().items.at(0).value, "eu");
 }
 
-TEST(Node, create_tells_all_faults_at_once) {
+TEST(Node, create_tells_all_errors_at_once) {
   Config config;
   config.swim.probe_timeout = hours(1);
   config.packet_bytes = 1;
@@ -274,7 +274,7 @@ TEST_F(NodesTest, what_a_node_interned_goes_with_it) {
   EXPECT_EQ(resources.interner->records(), 0u);
 }
 
-TEST_F(NodesTest, time_that_goes_back_is_the_drivers_fault_and_ends_this_node_only) {
+TEST_F(NodesTest, time_that_goes_back_is_the_drivers_error_and_ends_this_node_only) {
   cluster(2);
   link.steady -= seconds(1);
   link.feed(0, [&](Node& node) { node.on_time(link.now()); });
@@ -345,10 +345,10 @@ TEST(Why, the_accuser_is_asked_and_answers) {
   config.crash.watch = false;
   const auto said = testimonies(config, &tests::Link::cut);
   EXPECT_GE(said.size(), 1u) << "not all three were the first";
-  for (const Testimony& one : said) {
-    EXPECT_EQ(one.missing, "");
-    EXPECT_EQ(one.evidence.source, Evidence::Source::own_probe);
-    EXPECT_GT(one.evidence.direct_probes, 0);
+  for (const Testimony& testimony : said) {
+    EXPECT_EQ(testimony.missing, "");
+    EXPECT_EQ(testimony.evidence.source, Evidence::Source::own_probe);
+    EXPECT_GT(testimony.evidence.direct_probes, 0);
   }
 }
 
@@ -358,11 +358,11 @@ TEST(Why, a_member_that_declared_a_member_failed_tells_what_its_machine_said_in_
     config.family = family;
     const auto said = testimonies(config, &tests::Link::kill);
     EXPECT_GE(said.size(), 1u) << "not all three were the first";
-    for (const Testimony& one : said) {
-      EXPECT_EQ(one.missing, "");
-      EXPECT_EQ(one.evidence.source, Evidence::Source::refused);
-      EXPECT_EQ(one.evidence.accuser, one.witness);
-      EXPECT_GE(one.evidence.confirmers.size(), 2u);
+    for (const Testimony& testimony : said) {
+      EXPECT_EQ(testimony.missing, "");
+      EXPECT_EQ(testimony.evidence.source, Evidence::Source::refused);
+      EXPECT_EQ(testimony.evidence.accuser, testimony.witness);
+      EXPECT_GE(testimony.evidence.confirmers.size(), 2u);
     }
   }
 }

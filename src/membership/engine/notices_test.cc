@@ -42,7 +42,7 @@ TEST_F(NoticesTest, two_machines_with_one_address_are_named_once) {
   EXPECT_THAT(objects("dan", 2, 1), testing::IsEmpty());
 }
 
-TEST_F(NoticesTest, a_member_that_objects_at_its_own_address_is_no_trouble) {
+TEST_F(NoticesTest, a_member_that_objects_at_its_own_address_is_no_conflict) {
   add(3);
   steady += seconds(6);
   EXPECT_THAT(objects("n3", 3, 1), testing::IsEmpty());

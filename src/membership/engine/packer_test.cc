@@ -14,7 +14,7 @@ namespace {
 std::string opened(const wire::Envelope& envelope, ByteView packet) {
   wire::OpenedDatagram datagram;
   EXPECT_TRUE(wire::open_datagram(envelope, packet, datagram));
-  EXPECT_EQ(datagram.faulty_parts, 0u);
+  EXPECT_EQ(datagram.malformed_parts, 0u);
   std::string line;
   for (const ByteView message : datagram.messages)
     line += (line.empty() ? "" : ", ") + wire::describe_message(message);
@@ -184,7 +184,7 @@ TEST_F(PackerTest, a_packet_never_exceeds_its_budget_and_arrives_whole) {
     if (!packet.empty()) {
       wire::OpenedDatagram unwrapped;
       ASSERT_TRUE(wire::open_datagram(envelope, packet, unwrapped));
-      ASSERT_EQ(unwrapped.faulty_parts, 0u);
+      ASSERT_EQ(unwrapped.malformed_parts, 0u);
       for (std::size_t i = 0; i < datagram.parts; ++i) {
         ASSERT_EQ(to_bytes(unwrapped.messages[i]), to_bytes(out->message(out->part(datagram.first_part + i))));
       }

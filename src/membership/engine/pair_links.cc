@@ -133,7 +133,7 @@ wire::Seal PairLinks::seal_for_answer(StreamId stream) {
 
 PairLinks::Step PairLinks::write_clear(StreamId stream, ByteView message) {
   Bytes& frame = scratch_.buffers.next();
-  wire::seal_stream(envelope_, message, stream.value % 2 == 0, scratch_.seal, frame, kClear);
+  wire::seal_stream(envelope_, message, component::is_outbound(stream), scratch_.seal, frame, kClear);
   return write(stream, frame);
 }
 
@@ -145,7 +145,7 @@ PairLinks::Step PairLinks::write(StreamId stream, ByteView frame) {
 
 PairLinks::Step PairLinks::on_event(Time now, const Streams::Event& event) {
   Streams::Link& link = streams_.link(event.stream);
-  const bool ours = event.stream.value % 2 == 0;
+  const bool ours = component::is_outbound(event.stream);
   if (event.unopened || (!ours && event.sealer.id != 0 && !accepts(event.sealer, wire::Binding::request)))
     return link.hellos++ == 0 ? write_clear(event.stream, hello_message({.refusal = kNoIdentity}))
                               : Step{Step::close};
@@ -213,7 +213,8 @@ PairLinks::Step PairLinks::on_hello_answer(StreamId stream, const wire::Identity
   const wire::Seal seal =
       keys_.transport.seal_after_hello(peer, component::facts_of(members_, keys_, peer), theirs.proven_link_key);
   if (!seal.is_for_pair())
-    return {Step::close, keys_.transport.requires_sessions ? kNoForwardSecrecy : kLostForwardSecrecy};
+    return {Step::close, keys_.transport.requires_sessions ? kNoForwardSecrecy : kLostForwardSecrecy,
+            component::RequestError::other};
   Bytes& frame = scratch_.buffers.next();
   return seal_request_for(seal, link.request, link, frame) ? write(stream, frame)
                                                            : Step{Step::close, kOtherIdentity};

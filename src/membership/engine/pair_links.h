@@ -27,7 +27,7 @@ class PairLinks {
   bool accepts(const wire::Sealer& sealer, wire::Binding binding);
   // The packet for the sender of a datagram that was not opened or accepted. Empty: it gets none.
   ByteView refusal_for(Time now, const Address& source);
-  // For a datagram that was not opened. Otherwise an operator would look for a fault of the network.
+  // For a datagram that was not opened. Otherwise an operator would look for a network failure.
   std::optional<Warning> warning_of_old_member(Time now, const Address& from);
   // False: the datagram is no refusal.
   bool take_refusal(Time now, const Address& source, ByteView datagram);
@@ -41,6 +41,7 @@ class PairLinks {
   struct Step {
     enum What : std::uint8_t { deliver, wait, close } what = deliver;
     std::string why{};  // it is closed
+    component::RequestError error = component::RequestError::identity;
   };
   Step on_event(Time now, const Streams::Event& event);
 

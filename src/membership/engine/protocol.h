@@ -66,8 +66,8 @@ class MembershipProtocol {
   // A peer's answer to a request of ours. If it does not answer the request, returns the reason.
   virtual std::optional<std::string> on_answer(Context& context, const Origin& origin,
                                                const wire::StreamMessage& message) = 0;
-  virtual void on_stream_end(Context& context, StreamId stream, const std::string& why,
-                             component::StreamEnd how) = 0;
+  virtual void on_stream_end(Context& context, StreamId stream, const std::string& why, component::StreamEnd how,
+                             component::RequestError error) = 0;
   virtual void on_reply(Context& context, CallId call, const Reply& reply) = 0;
   virtual void on_outcome(Context& context, const component::Outcome& outcome) = 0;
   // This member is known from the start (Resources::known). Its outcome has been offered already.

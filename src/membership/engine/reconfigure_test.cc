@@ -79,7 +79,7 @@ TEST_F(ReconfigureTest, other_limits_of_states_hold_for_what_comes) {
   EXPECT_TRUE(reconfigure(0, config));
 }
 
-TEST_F(ReconfigureTest, all_faults_are_named_and_nothing_is_taken_over) {
+TEST_F(ReconfigureTest, all_errors_are_named_and_nothing_is_taken_over) {
   const auto hash = link.node(0).members_version();
   config.swim.probe_timeout = hours(1);
   config.serf.forget_after = Duration::zero();

@@ -127,8 +127,8 @@ void Router::input(Now now, Handle handle) {
                               key_rounds_.next_deadline(), crash_.next_deadline(), inquiry_.next_deadline(),
                               held_tables_.next_deadline(), zones_ ? zones_->next_deadline() : kNever));
     if (const auto why = protocol_->must_stop(); !why.empty()) turn_defunct(now, std::string(why));
-  } catch (const base::CheckFailed& fault) {
-    turn_defunct(now, std::string(fault.expression) + " at " + fault.file + ":" + std::to_string(fault.line));
+  } catch (const base::CheckFailed& error) {
+    turn_defunct(now, std::string(error.expression) + " at " + error.file + ":" + std::to_string(error.line));
   }
 }
 
@@ -208,10 +208,10 @@ void Router::on_datagram(Now now, const Address& source, ByteView bytes) {
     wire::OpenedDatagram& opened = scratch_->opened;
     auto done = wire::open_datagram(envelope_, bytes, opened);
     if (done && opened.sealer.id != 0 && !links_->accepts(opened.sealer, wire::Binding::datagram))
-      done = Failure(wire::Fault::replayed);
+      done = Failure(wire::DecodeError::replayed);
     if (!done) return on_unopened_datagram(context, source, bytes, done.error());
     if (opened.sealed) unread_.on_read(context, from, Unread::By::datagram, opened.key);
-    counters_.add(Count::dropped_malformed, opened.faulty_parts);
+    counters_.add(Count::dropped_malformed, opened.malformed_parts);
     std::span<const ByteView> messages = opened.messages;
     const auto cluster = messages.empty() ? std::nullopt : wire::cluster_said(messages.front());
     if (cluster) {
@@ -241,11 +241,12 @@ void Router::on_datagram(Now now, const Address& source, ByteView bytes) {
   });
 }
 
-void Router::on_unopened_datagram(Context& context, const Address& source, ByteView bytes, wire::Fault fault) {
+void Router::on_unopened_datagram(Context& context, const Address& source, ByteView bytes,
+                                  wire::DecodeError error) {
   if (links_ && links_->take_refusal(context.now.steady, source, bytes)) return;
-  counters_.add(wire::counter_of(fault));
+  counters_.add(wire::counter_of(error));
   const Address& from = zones_ ? sender_ : source;
-  if (!envelope_.pairs_only) unread_.on_unread(context, from, Unread::By::datagram, fault);
+  if (!envelope_.pairs_only) unread_.on_unread(context, from, Unread::By::datagram, error);
   if (!links_) return;
   if (auto warning = links_->warning_of_old_member(context.now.steady, from))
     out_.notify({context.now, *std::move(warning)});
@@ -261,8 +262,9 @@ void Router::on_stream(Now now, const StreamInput& input_) {
     const auto event = streams_.on_input(now, input_, scratch_->actions);
     const auto by = [](bool ours) { return ours ? Unread::By::answer : Unread::By::stream; };
     if (const auto unopened = streams_.take_unopened(); unopened && !envelope_.pairs_only)
-      unread_.on_unread(context, unopened->from, by(unopened->with_port), unopened->fault);
-    if (event && event->sealed) unread_.on_read(context, event->peer, by(event->stream.value % 2 == 0), event->key);
+      unread_.on_unread(context, unopened->from, by(unopened->with_port), unopened->error);
+    if (event && event->sealed)
+      unread_.on_read(context, event->peer, by(component::is_outbound(event->stream)), event->key);
     if (event && passes_link(context, *event)) route_stream(context, *event);
   });
 }
@@ -297,7 +299,7 @@ void Router::guard_pause(Context& context) {
                  "have called it failed meanwhile"}});
   }
 
-  streams_.on_pause(length);
+  streams_.on_pause(context.now.steady, length);
   protocol_->on_pause(context, length);
   crash_->on_pause();
   if (zones_) zones_->topology.on_pause(context.now.steady, length);
@@ -323,10 +325,10 @@ void Router::on_reply(Now now, CallId call, const Reply& reply) {
   });
 }
 
-void Router::on_send_failed(Now now, const Address& to, NetFault fault) {
+void Router::on_send_failed(Now now, const Address& to, NetFault error) {
   input(now, [&](Context& context) {
     counters_.add(Count::send_failures);
-    crash_->on_send_failed(context, to, fault);
+    crash_->on_send_failed(context, to, error);
   });
 }
 
@@ -334,7 +336,7 @@ void Router::on_send_failed(Now now, const Address& to, NetFault fault) {
 
 void Router::route_stream(Context& context, const Streams::Event& event, bool was_held) {
   if (event.ended) return end_stream(context, event, event.why, event.how);
-  const bool ours = event.stream.value % 2 == 0;
+  const bool ours = component::is_outbound(event.stream);
   Origin origin{event.peer, event.stream, event.sealed, {}, false, event.local};
   if (event.sealer.id != 0) origin.sender = identity_->records.certificate(event.sealer.id);
   if (zones_ && !ours) origin.from = zones_->nat.stream_inward(event.peer);
@@ -363,7 +365,7 @@ void Router::route_stream(Context& context, const Streams::Event& event, bool wa
       user != nullptr && wire::is_of_lifeline(user->payload))
     return route_crash(context, event, origin, user->payload);
   if (ours) {
-    if (const auto fault = protocol_->on_answer(context, origin, **decoded)) end_stream(context, event, *fault);
+    if (const auto error = protocol_->on_answer(context, origin, **decoded)) end_stream(context, event, *error);
     drain(context);  // while the views of the message are valid
     close_answered(event.stream);
     return;
@@ -422,11 +424,15 @@ void Router::route_crash(Context& context, const Streams::Event& event, const Or
 void Router::end_stream(Context& context, const Streams::Event& event, const std::string& why,
                         component::StreamEnd how) {
   if (event.only_connects) return services_.on_connect_end(context, event.owner, event.stream, how);
-  const bool got_no_answer = event.stream.value % 2 == 0 && event.ended && how != component::StreamEnd::own;
+  const bool got_no_answer =
+      component::is_outbound(event.stream) && event.ended && how != component::StreamEnd::own;
   if (zones_ && got_no_answer) zones_->topology.on_stream(context, event.peer, false);
-  if (event.owner != component::kNode) return services_.on_stream_end(context, event.owner, event.stream, why);
+  if (event.owner != component::kNode) {
+    if (event.declined) return services_.on_declined(context, event.owner, event.stream, why);
+    return services_.on_stream_end(context, event.owner, event.stream, why);
+  }
   crash_->on_stream_end(context, event.stream, how);
-  protocol_->on_stream_end(context, event.stream, why, how);
+  protocol_->on_stream_end(context, event.stream, why, how, event.error);
 }
 
 void Router::close_answered(StreamId stream) {

@@ -40,7 +40,7 @@ class Router {
   void on_time(Now now);
   void on_command(Now now, const Command& command);
   void on_reply(Now now, CallId call, const Reply& reply);
-  void on_send_failed(Now now, const Address& to, NetFault fault);
+  void on_send_failed(Now now, const Address& to, NetFault error);
 
   std::span<const Action> actions() const { return scratch_->actions; }
   Time next_deadline() const { return next_; }
@@ -65,7 +65,7 @@ class Router {
   void reconnect(Context& context);
   void turn_defunct(Now now, std::string why);
   void guard_pause(Context& context);
-  void on_unopened_datagram(Context& context, const Address& source, ByteView bytes, wire::Fault fault);
+  void on_unopened_datagram(Context& context, const Address& source, ByteView bytes, wire::DecodeError error);
   void drain(Context& context);
   void offer(Context& context);
   void offer_to_components(Context& context, const component::Outcome& outcome);
@@ -123,7 +123,7 @@ class Router {
   // False: the message is not for the components.
   bool passes_link(Context& context, const Streams::Event& event);
   // Why other members would refuse what this command sends.
-  std::optional<Error> fault_of_role(const Ask& ask) const;
+  std::optional<Error> validate_role(const Ask& ask) const;
   std::optional<Error> error_of_role(const std::vector<trust::Subject>& subjects) const;
   Secrets secrets() const;
 

@@ -22,14 +22,14 @@ Error no_shared_key() {
           "`hearsay revoke NAME` shuts a member out without a rotation"};
 }
 
-std::optional<Error> faults_of(const Config& config) {
-  Error faults{Errc::invalid_config, {}, {}};
-  for (const auto& fault : validate(config)) {
-    faults.cause += (faults.cause.empty() ? "" : "; ") + fault.key + ": " + fault.cause;
-    faults.cure += (faults.cure.empty() ? "" : "; ") + fault.key + ": " + fault.cure;
+std::optional<Error> errors_of(const Config& config) {
+  Error errors{Errc::invalid_config, {}, {}};
+  for (const auto& error : validate(config)) {
+    errors.cause += (errors.cause.empty() ? "" : "; ") + error.key + ": " + error.cause;
+    errors.cure += (errors.cure.empty() ? "" : "; ") + error.key + ": " + error.cure;
   }
-  if (faults.cause.empty()) return std::nullopt;
-  return faults;
+  if (errors.cause.empty()) return std::nullopt;
+  return errors;
 }
 
 }  // namespace
@@ -106,11 +106,11 @@ void Router::command(Context& context, const hearsay::Ask& ask) {
     return context.out.notify({context.now, CommandDone{ask.id, 0, std::nullopt, std::move(answer)}});
   if (envelope_.pairs_only) {
     if (ask.as<TakeKeys>() != nullptr) return services::done<TakeKeys>(context, ask.id, {false});
-    auto fault = ask.as<RotateKeys>() != nullptr ? no_shared_key() : fault_of_role(ask);
-    if (fault) return services::refuse(context, ask.id, *std::move(fault));
+    auto error = ask.as<RotateKeys>() != nullptr ? no_shared_key() : validate_role(ask);
+    if (error) return services::refuse(context, ask.id, *std::move(error));
     // It is not refused, because the member is still to vote.
     if (const auto* election = ask.as<JoinElection>(); election != nullptr && !election->address.empty()) {
-      if (const auto forbidden = fault_of_role(Ask({}, TakeLead{election->name, 1, election->address})))
+      if (const auto forbidden = validate_role(Ask({}, TakeLead{election->name, 1, election->address})))
         out_.notify(
             {context.now, Warning{"no voter will answer this candidate: " + hearsay::describe(*forbidden)}});
     }
@@ -188,7 +188,7 @@ std::optional<Error> Router::reconfigure(Context& context, const Config& wanted)
   };
   Config next = config_;
   take(next);
-  if (auto faults = faults_of(next)) return faults;
+  if (auto errors = errors_of(next)) return errors;
   Bytes meta = component::own_meta(config_, members_, wanted.tags);
   const bool other_tags = !same_bytes(meta, wire::tags_in_meta(members_.meta(members_.self())));
   if (other_tags && is_gone()) {
@@ -207,7 +207,7 @@ std::optional<Error> Router::reconfigure(Context& context, const Config& wanted)
 void Router::command(Context& context, const hearsay::ChangeAddress& change) {
   Config next = config_;
   next.advertise = change.advertise;
-  auto error = faults_of(next);
+  auto error = errors_of(next);
   if (!error) {
     const bool moves = change.advertise != config_.advertise;
     config_.advertise = change.advertise;

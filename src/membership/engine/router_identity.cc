@@ -136,7 +136,7 @@ void Router::merge_held_table(Context& context) {
   if (!held) return;
   if (identity_->records.certificate(held->event.sealer.id) != nullptr)
     return route_stream(context, held->event, true);
-  if (held->event.stream.value % 2 == 0) end_stream(context, held->event, "it was revoked meanwhile");
+  if (component::is_outbound(held->event.stream)) end_stream(context, held->event, "it was revoked meanwhile");
 }
 
 bool Router::passes_link(Context& context, const Streams::Event& event) {
@@ -144,10 +144,12 @@ bool Router::passes_link(Context& context, const Streams::Event& event) {
   using Step = PairLinks::Step;
   const Step step = links_ ? links_->on_event(context.now.steady, event)
                            : Step{Step::close, "it requires an identity, and this node has none"};
-  const bool ours = event.stream.value % 2 == 0;
+  const bool ours = component::is_outbound(event.stream);
   if (step.what == Step::close) {
     close_answered(event.stream);
-    if (ours) end_stream(context, event, step.why);
+    Streams::Event refused = event;
+    refused.error = step.error;
+    if (ours) end_stream(context, refused, step.why);
   } else if (step.what == Step::deliver && event.sealer.id != 0) {
     const MemberId sender = members_.find(identity_->records.certificate(event.sealer.id)->name);
     compare_digest(context,
@@ -159,7 +161,7 @@ bool Router::passes_link(Context& context, const Streams::Event& event) {
   return step.what == Step::deliver;
 }
 
-std::optional<Error> Router::fault_of_role(const Ask& ask) const {
+std::optional<Error> Router::validate_role(const Ask& ask) const {
   if (const auto* query = ask.as<Query>(); query != nullptr && query->relays > 0)
     return Error{Errc::invalid_argument, "with identities, answers do not go through other members",
                  "ask without relays; silent members are asked again anyway"};

@@ -15,18 +15,35 @@ constexpr std::size_t kKeptBytesMax = 4096;
 constexpr std::size_t kNetworkBytes = 8;
 
 // For the person who joins, to whom "not_opened" says nothing.
-std::string why_unread(wire::Fault fault, bool no_keys) {
-  switch (fault) {
-    case wire::Fault::not_opened:
+std::string why_unread(wire::DecodeError error, bool no_keys) {
+  switch (error) {
+    case wire::DecodeError::not_opened:
       return no_keys ? "it is encrypted, and this node has no key"
                      : "it is encrypted with a key that this node does not have";
-    case wire::Fault::plaintext:
+    case wire::DecodeError::plaintext:
       return "it is not encrypted, and this node has a key";
-    case wire::Fault::wrong_label:
+    case wire::DecodeError::wrong_label:
       return "it has another label than this node, or none";
     default:
-      return wire::name_of(fault);
+      return wire::name_of(error);
   }
+}
+
+component::RequestError request_error_of(wire::DecodeError error) {
+  using component::RequestError;
+  if (error == wire::DecodeError::not_opened) return RequestError::unknown_key;
+  if (error == wire::DecodeError::plaintext) return RequestError::not_encrypted;
+  return error == wire::DecodeError::wrong_label ? RequestError::other_label : RequestError::other;
+}
+
+component::RequestError request_error_of(const StreamFailed& failed) {
+  using component::RequestError;
+  return failed.fault == NetFault::own ? RequestError::own : RequestError::other;
+}
+
+std::optional<Streams::Event> with_error(std::optional<Streams::Event> event, component::RequestError error) {
+  if (event) event->error = error;
+  return event;
 }
 
 }  // namespace
@@ -116,13 +133,18 @@ std::optional<Streams::Event> Streams::on_input(Now now, const StreamInput& inpu
   if (const auto* data = std::get_if<StreamData>(&input)) return on_data(now, *data, actions);
   if (const auto* failed = std::get_if<StreamFailed>(&input)) {
     const auto found = streams_.find(failed->stream);
-    if (found != streams_.end()) return end(found, failed->why, component::end_of(failed->fault));
+    if (found != streams_.end())
+      return with_error(end(found, failed->why, component::end_of(failed->fault)), request_error_of(*failed));
   }
   if (const auto* closed = std::get_if<StreamClosed>(&input)) {
     const auto found = streams_.find(closed->stream);
     if (found != streams_.end()) {
-      return end(found, closed->why.empty() ? "the peer closed the stream without an answer" : closed->why,
-                 component::StreamEnd::closed);
+      const bool declined = closed->why.empty();
+      std::optional<Event> event =
+          end(found, declined ? "the peer closed the stream without an answer" : closed->why,
+              component::StreamEnd::closed);
+      if (event) event->declined = declined;
+      return with_error(std::move(event), component::RequestError::reset);
     }
   }
   return std::nullopt;
@@ -176,27 +198,27 @@ std::optional<Streams::Event> Streams::on_data(Now now, const StreamData& data, 
   if (!stream.inbound) stream.opener.expect(stream.link.seal.binding);
   const auto inner = stream.opener.feed(*envelope_, data.bytes);
   if (!inner) {
-    const auto fault = inner.error();
+    const auto error = inner.error();
     const bool inbound = stream.inbound;
-    unopened_ = {stream.peer, !inbound, fault};
-    counters_->add(fault == wire::Fault::too_large ? Count::dropped_stream_size : wire::counter_of(fault));
+    unopened_ = {stream.peer, !inbound, error};
+    counters_->add(error == wire::DecodeError::too_large ? Count::dropped_stream_size : wire::counter_of(error));
     const bool lacks_key =
-        envelope_->pairs_only && (fault == wire::Fault::plaintext || fault == wire::Fault::not_opened);
+        envelope_->pairs_only && (error == wire::DecodeError::plaintext || error == wire::DecodeError::not_opened);
     // After a hello, the request comes in a new session. A recording cannot do that.
-    if (inbound && (lacks_key || fault == wire::Fault::replayed)) {
+    if (inbound && (lacks_key || error == wire::DecodeError::replayed)) {
       Event event{data.stream, stream.peer, false, false, {}, {}};
       event.unopened = true;
       return event;
     }
     if (inbound) {
-      refuse(found, fault, actions);
+      refuse(found, error, actions);
       return std::nullopt;
     }
     actions.push_back(CloseStream{data.stream, true});
-    return end(found,
-               lacks_key ? "it has no identity of this cluster"
-                         : "its answer cannot be read: " + why_unread(fault, envelope_->keyring.empty()),
-               component::StreamEnd::closed);
+    std::string why = lacks_key ? "it has no identity of this cluster"
+                                : "its answer cannot be read: " + why_unread(error, envelope_->keyring.empty());
+    return with_error(end(found, std::move(why), component::StreamEnd::closed),
+                      lacks_key ? component::RequestError::identity : request_error_of(error));
   }
   if (stream.kept && stream.opener.buffered_bytes() > kKeptBytesMax) {
     counters_->add(Count::dropped_stream_size);
@@ -274,14 +296,14 @@ void Streams::keep_within_bytes(std::vector<Action>& actions) {
 }
 
 // As in memberlist, the peer is told why, except if the label is wrong: strangers get no answer.
-void Streams::refuse(Found found, wire::Fault fault, std::vector<Action>& actions) {
+void Streams::refuse(Found found, wire::DecodeError error, std::vector<Action>& actions) {
   const StreamId stream = found->first;
-  const bool tell = fault == wire::Fault::plaintext || fault == wire::Fault::not_opened;
+  const bool tell = error == wire::DecodeError::plaintext || error == wire::DecodeError::not_opened;
   if (tell) {
     Bytes message;
     base::ByteWriter writer(message);
     wire::encode(writer,
-                 wire::ErrorReply{fault == wire::Fault::plaintext
+                 wire::ErrorReply{error == wire::DecodeError::plaintext
                                       ? "this cluster is encrypted and your message is not"
                                       : "your message is encrypted with a key that this node does not have"});
     frame_.clear();
@@ -294,9 +316,13 @@ void Streams::refuse(Found found, wire::Fault fault, std::vector<Action>& action
   finish(stream);
 }
 
-void Streams::on_pause(Duration length) {
+// The packets that have waited are handled first, so a stream may be younger than the pause. Without the limit, a
+// silent peer would hold up its owner for as long as the pause has lasted.
+void Streams::on_pause(Time now, Duration length) {
+  const Time limit = later(now, config_->swim.stream_timeout);
   for (const auto& [stream, state] : streams_) {
-    if (!state.kept) deadlines_.set(stream, later(deadlines_.at(stream), length));
+    if (state.kept || deadlines_.at(stream) >= limit) continue;
+    deadlines_.set(stream, std::min(limit, later(deadlines_.at(stream), length)));
   }
 }
 

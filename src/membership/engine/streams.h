@@ -53,15 +53,17 @@ class Streams {
     std::size_t key = 0;                        // if it was sealed: the number of the key that opened it
     bool only_connects = false;                 // it was opened by connect()
     wire::Sealer sealer{};
+    component::RequestError error = component::RequestError::other;
     bool clear = false;     // it is not sealed, so it is either a hello or about an invitation
     bool unopened = false;  // a request for which this node has no pair key; there is no message
+    bool declined = false;  // the peer has closed it without an answer, and without an error
   };
   // Handles one input; actions go to `actions`. `now` sets the deadline of inbound streams.
   std::optional<Event> on_input(Now now, const StreamInput& input, std::vector<Action>& actions);
   // The next stream whose deadline has passed.
   std::optional<Event> take_expired(Now now, std::vector<Action>& actions);
   // This process was paused for `length`: what was sent to us meanwhile is still unread.
-  void on_pause(Duration length);
+  void on_pause(Time now, Duration length);
   // Forgets a stream that we have answered or given up. Returns false if there is none.
   bool finish(StreamId stream);
   // Keeps an answered stream open. If we opened it, further messages of the peer are handled like the first one.
@@ -72,7 +74,7 @@ class Streams {
   struct Unopened {
     Address from;
     bool with_port = false;  // the address that we connected to, not just any port of its machine
-    wire::Fault fault{};
+    wire::DecodeError error{};
   };
   std::optional<Unopened> take_unopened() { return std::exchange(unopened_, std::nullopt); }
 
@@ -127,7 +129,7 @@ class Streams {
   std::optional<Event> on_opened(Now now, const StreamOpened& opened, std::vector<Action>& actions);
   std::optional<Event> on_data(Now now, const StreamData& data, std::vector<Action>& actions);
   std::optional<Event> end(Found found, std::string why, component::StreamEnd how);
-  void refuse(Found found, wire::Fault fault, std::vector<Action>& actions);
+  void refuse(Found found, wire::DecodeError error, std::vector<Action>& actions);
   // Streams with a higher rank are closed first. The rank is the number of streams that their holder has, and
   // whether it is a stranger.
   static std::pair<std::size_t, bool> rank_of(const Stream& stream) {

@@ -305,8 +305,14 @@ TEST_F(StreamsTest, a_stream_that_grows_too_large_is_dropped) {
 TEST_F(StreamsTest, a_pause_of_ours_extends_every_deadline) {
   accept(1);
   streams.open({2}, tests::ip(2), steady + seconds(3), {});
-  streams.on_pause(seconds(5));
+  streams.on_pause(steady + seconds(5), seconds(5));
   EXPECT_EQ(streams.next_deadline(), steady + seconds(8));
+}
+
+TEST_F(StreamsTest, a_stream_that_was_opened_after_a_long_pause_still_times_out) {
+  streams.open({2}, tests::ip(2), steady + seconds(3), {});
+  streams.on_pause(steady, seconds(3600));
+  EXPECT_EQ(streams.next_deadline(), steady + config.swim.stream_timeout);
 }
 
 TEST_F(StreamsTest, a_kept_stream_takes_no_place_and_has_no_deadline) {
@@ -315,7 +321,7 @@ TEST_F(StreamsTest, a_kept_stream_takes_no_place_and_has_no_deadline) {
   ASSERT_TRUE(data(1, frame(envelope)));
   streams.keep({1});
   EXPECT_EQ(streams.next_deadline(), kNever);
-  streams.on_pause(seconds(5));
+  streams.on_pause(steady + seconds(5), seconds(5));
   EXPECT_EQ(streams.next_deadline(), kNever);
   accept(3);
   EXPECT_EQ(done(), "") << "there is room for another";
@@ -378,14 +384,14 @@ TEST_F(StreamsTest, on_a_kept_stream_of_ours_nobody_talks_for_long) {
   EXPECT_EQ(done(), "abort 2 ");
 }
 
-TEST_F(StreamsTest, how_a_stream_ended_tells_whose_fault_it_was) {
+TEST_F(StreamsTest, how_a_stream_ended_tells_which_side_failed) {
   using component::StreamEnd;
   std::uint64_t stream = 0;
-  for (const auto& [fault, how] :
+  for (const auto& [error, how] :
        {std::pair{NetFault::refused, StreamEnd::refused}, std::pair{NetFault::unreachable, StreamEnd::unreachable},
         std::pair{NetFault::own, StreamEnd::own}}) {
     streams.open({stream += 2}, tests::ip(2), steady + seconds(1), {});
-    const auto event = input(StreamFailed{{stream}, "", fault});
+    const auto event = input(StreamFailed{{stream}, "", error});
     ASSERT_TRUE(event);
     EXPECT_EQ(event->how, how);
   }

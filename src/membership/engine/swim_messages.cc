@@ -15,6 +15,7 @@ void SwimProtocol::on_message(Context& context, Origin& origin, ByteView message
   }
   context.counters.add(Count::messages_in);
   origin.verbatim = message;
+  former_.on_datagram(context, origin.from);
   struct Switch {
     SwimProtocol& protocol;
     Context& context;
@@ -125,8 +126,8 @@ bool SwimProtocol::route_user(Context& context, const Origin& origin, ByteView p
   if (bool answered = false; shared_.services.on_serf(context, origin, payload, answered)) return answered;
   const auto decoded = wire::decode_serf(payload);
   if (!decoded) {
-    context.counters.add(decoded.error() == wire::Fault::unexpected ? Count::dropped_user_message
-                                                                    : wire::counter_of(decoded.error()));
+    context.counters.add(decoded.error() == wire::DecodeError::unexpected ? Count::dropped_user_message
+                                                                          : wire::counter_of(decoded.error()));
     return false;
   }
   if (const auto* join = std::get_if<wire::JoinIntent>(&*decoded)) {
@@ -222,12 +223,12 @@ std::optional<std::string> SwimProtocol::on_answer(Context& context, const Origi
 }
 
 void SwimProtocol::on_stream_end(Context& context, StreamId stream, const std::string& why,
-                                 component::StreamEnd how) {
+                                 component::StreamEnd how, component::RequestError error) {
   probe_.on_stream_end(context, stream, how);
   newcomer_check_.on_stream_end(context, stream);
   moves_.on_stream_end(context, stream, how);
   push_pull_.on_stream_end(context, stream);
-  join_.on_stream_end(context, stream, why);
+  join_.on_stream_end(context, stream, why, error);
 }
 
 }  // namespace hearsay::engine

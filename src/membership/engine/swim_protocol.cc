@@ -74,7 +74,7 @@ void SwimProtocol::on_probe(Context& context, const component::ProbeReport& repo
 void SwimProtocol::on_pause(Context& context, Duration length) {
   probe_.on_pause(context, length);
   relay_.on_pause();
-  suspicion_.on_pause(length);
+  suspicion_.on_pause(context.now.steady, length);
   reconnect_.on_pause(context, length);
 }
 

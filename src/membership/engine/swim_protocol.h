@@ -51,7 +51,8 @@ class SwimProtocol final : public MembershipProtocol {
   bool on_request(Context& context, const Origin& origin, const wire::StreamMessage& message) override;
   std::optional<std::string> on_answer(Context& context, const Origin& origin,
                                        const wire::StreamMessage& message) override;
-  void on_stream_end(Context& context, StreamId stream, const std::string& why, component::StreamEnd how) override;
+  void on_stream_end(Context& context, StreamId stream, const std::string& why, component::StreamEnd how,
+                     component::RequestError error) override;
   void on_reply(Context& context, CallId call, const Reply& reply) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
   void on_probe(Context& context, const component::ProbeReport& report) override;

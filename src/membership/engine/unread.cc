@@ -33,16 +33,16 @@ std::string name_at(const MemberTable& members, const Address& place) {
 }
 
 std::string give(const std::vector<std::string>& names) {
-  const bool one = names.size() == 1;
-  return "Give " + (one ? names.front() : "them") + " the keys of this node (its keyring file), and restart " +
-         (one ? "it" : "them");
+  const bool is_single = names.size() == 1;
+  return "Give " + (is_single ? names.front() : "them") +
+         " the keys of this node (its keyring file), and restart " + (is_single ? "it" : "them");
 }
 
 }  // namespace
 
-void Unread::on_unread(Context& context, const Address& from, By by, wire::Fault fault) {
-  if (fault != wire::Fault::not_opened && fault != wire::Fault::plaintext) return;
-  const bool plaintext = fault == wire::Fault::plaintext;
+void Unread::on_unread(Context& context, const Address& from, By by, wire::DecodeError error) {
+  if (error != wire::DecodeError::not_opened && error != wire::DecodeError::plaintext) return;
+  const bool plaintext = error == wire::DecodeError::plaintext;
   const Address place = by == By::stream ? from.machine() : from;
   // Anybody can send datagrams and plaintext. An encrypted stream comes from a node that wants to join.
   const bool joins = by == By::answer || (by == By::stream && !plaintext);
@@ -56,9 +56,9 @@ void Unread::take_read(Context& context, const Address& from, By by, std::size_t
     return note(context, place, by == By::answer,
                 {context.now.steady, false, key_fingerprint(keyring_->keys().at(key))});
   }
-  std::erase_if(heard_, [&](const Heard& one) {
-    return (one.from.port == 0 || by == By::stream ? same_ip(one.from, from) : same_place(one.from, from)) ||
-           context.now.steady - one.what.last > kUnreadFor;
+  std::erase_if(heard_, [&](const Heard& heard) {
+    return (heard.from.port == 0 || by == By::stream ? same_ip(heard.from, from) : same_place(heard.from, from)) ||
+           context.now.steady - heard.what.last > kUnreadFor;
   });
 }
 
@@ -67,7 +67,7 @@ void Unread::note(Context& context, const Address& place, bool asked, Unreadable
   auto entry = std::ranges::find(heard_, place, &Heard::from);
   if (entry == heard_.end() && heard_.size() < kUnreadMax) entry = heard_.insert(entry, Heard{});
   if (entry == heard_.end())
-    entry = std::ranges::min_element(heard_, {}, [](const Heard& one) { return one.what.last; });
+    entry = std::ranges::min_element(heard_, {}, [](const Heard& heard) { return heard.what.last; });
   const bool goes_on = entry->from == place && entry->what.old_key.empty() == what.old_key.empty() &&
                        now - entry->what.last <= kUnreadFor;
   if (!goes_on) *entry = {place, false, now, {}, false};
@@ -75,10 +75,10 @@ void Unread::note(Context& context, const Address& place, bool asked, Unreadable
   entry->what = std::move(what);
   // While this node is alone, its failed joins are logged with their reason.
   if (entry->told || now < next_warning_ || context.members.size() == 1 || now - entry->since < kUnreadWarns ||
-      !is_trouble(now, context.members, *entry))
+      !needs_warning(now, context.members, *entry))
     return;
   next_warning_ = context.after(kUnreadPause);
-  for (Heard& one : heard_) one.told = one.told || is_trouble(now, context.members, one);
+  for (Heard& heard : heard_) heard.told = heard.told || needs_warning(now, context.members, heard);
   context.out.notify(
       {context.now, Warning{describe(groups(now, context.members), context.members, context.counters)}});
 }
@@ -88,33 +88,33 @@ std::optional<Unreadable> Unread::of(Time now, const MemberTable& members, Membe
   const auto& row = members.row(member);
   if (table::status_of(row) == Status::alive) return std::nullopt;
   std::optional<Unreadable> latest;
-  for (const Heard& one : heard_) {
-    if (one.what.last < row.status_since || now - one.what.last > kUnreadFor) continue;
-    if (member_at(members, one.from) != member) continue;
-    if (!latest || one.what.last > latest->last) latest = one.what;
+  for (const Heard& heard : heard_) {
+    if (heard.what.last < row.status_since || now - heard.what.last > kUnreadFor) continue;
+    if (member_at(members, heard.from) != member) continue;
+    if (!latest || heard.what.last > latest->last) latest = heard.what;
   }
   return latest;
 }
 
-// During a change of the keys some members still use the old one. That is trouble only if they do not answer.
-bool Unread::is_trouble(Time now, const MemberTable& members, const Heard& one) const {
-  if (now - one.what.last > kUnreadFor) return false;
-  if (one.what.old_key.empty()) return one.asked || one.what.last - one.since >= kUnreadLasts;
-  return of(now, members, member_at(members, one.from)).has_value();
+// During a change of the keys some members still use the old one. That needs a warning only if they do not answer.
+bool Unread::needs_warning(Time now, const MemberTable& members, const Heard& heard) const {
+  if (now - heard.what.last > kUnreadFor) return false;
+  if (heard.what.old_key.empty()) return heard.asked || heard.what.last - heard.since >= kUnreadLasts;
+  return of(now, members, member_at(members, heard.from)).has_value();
 }
 
 Unread::Groups Unread::groups(Time now, const MemberTable& members) const {
   Groups groups;
-  for (const Heard& one : heard_) {
-    if (!is_trouble(now, members, one)) continue;
-    auto& group = one.what.plaintext         ? groups.plaintext
-                  : one.what.old_key.empty() ? groups.other_key
-                                             : groups.old_key;
-    const std::string name = name_at(members, one.from);
+  for (const Heard& heard : heard_) {
+    if (!needs_warning(now, members, heard)) continue;
+    auto& group = heard.what.plaintext         ? groups.plaintext
+                  : heard.what.old_key.empty() ? groups.other_key
+                                               : groups.old_key;
+    const std::string name = name_at(members, heard.from);
     if (std::ranges::find(group, name) != group.end()) continue;  // it sent datagrams and opened streams
     group.push_back(name);
-    if (!one.what.old_key.empty()) groups.old = one.what.old_key;
-    groups.since = std::min(groups.since, one.since);
+    if (!heard.what.old_key.empty()) groups.old = heard.what.old_key;
+    groups.since = std::min(groups.since, heard.since);
   }
   return groups;
 }
@@ -143,10 +143,10 @@ std::string Unread::describe(const Groups& groups, const MemberTable& members, c
   };
   std::vector<std::string> parts;
   if (!other_key.empty()) {
-    const bool one = other_key.size() == 1;
+    const bool is_single = other_key.size() == 1;
     std::vector<std::string> own;
     for (const Bytes& key : keys) own.push_back(key_fingerprint(key));
-    parts.push_back(base::listed(other_key) + (one ? " uses" : " use") +
+    parts.push_back(base::listed(other_key) + (is_single ? " uses" : " use") +
                     " a key that this node does not have (it has " + (own.empty() ? "none" : base::in_words(own)) +
                     "). " + advice(other_key));
   }

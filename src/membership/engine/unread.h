@@ -34,7 +34,7 @@ class Unread {
   // stream that we opened to its address.
   enum class By : std::uint8_t { datagram, stream, answer };
   // Something could not be read.
-  void on_unread(component::Context& context, const Address& from, By by, wire::Fault fault);
+  void on_unread(component::Context& context, const Address& from, By by, wire::DecodeError error);
   // Something was decrypted with the key of this number. This node encrypts with number 0.
   void on_read(component::Context& context, const Address& from, By by, std::size_t key) {
     if (key != 0 || !heard_.empty()) take_read(context, from, by, key);
@@ -62,7 +62,7 @@ class Unread {
 
   void take_read(component::Context& context, const Address& from, By by, std::size_t key);
   void note(component::Context& context, const Address& place, bool asked, Unreadable what);
-  bool is_trouble(Time now, const table::MemberTable& members, const Heard& one) const;
+  bool needs_warning(Time now, const table::MemberTable& members, const Heard& heard) const;
   Groups groups(Time now, const table::MemberTable& members) const;
   std::string describe(const Groups& groups, const table::MemberTable& members, const Counters& counters) const;
 

@@ -12,7 +12,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using testing::HasSubstr;
 using testing::IsEmpty;
-using wire::Fault;
+using wire::DecodeError;
 using By = Unread::By;
 
 const Bytes kNew = tests::counting_key(32, 1);
@@ -29,9 +29,9 @@ class UnreadTest : public tests::ComponentFixture {
     steady += seconds(1);
   }
   std::optional<Unreadable> of(std::string_view name) const { return unread_.of(steady, *table, id(name)); }
-  void fault(const Address& from, Fault fault, By by = By::datagram) {
+  void fail_to_decode(const Address& from, DecodeError error, By by = By::datagram) {
     auto now_context = context();
-    unread_.on_unread(now_context, from, by, fault);
+    unread_.on_unread(now_context, from, by, error);
   }
   void read(const Address& from, std::size_t key, By by = By::datagram) {
     auto now_context = context();
@@ -53,11 +53,11 @@ class UnreadTest : public tests::ComponentFixture {
 
 TEST_F(UnreadTest, a_failed_member_that_speaks_with_another_key_is_remembered_for_a_while) {
   EXPECT_FALSE(of("n2"));
-  fault(tests::ip(2), Fault::not_opened);
+  fail_to_decode(tests::ip(2), DecodeError::not_opened);
   ASSERT_TRUE(of("n2"));
   EXPECT_FALSE(of("n2")->plaintext);
   EXPECT_FALSE(of("n3")) << "it is alive";
-  fault(tests::ip(2), Fault::plaintext);
+  fail_to_decode(tests::ip(2), DecodeError::plaintext);
   EXPECT_TRUE(of("n2")->plaintext);
   steady += kUnreadFor + seconds(1);
   EXPECT_FALSE(of("n2")) << "it may have ended since";
@@ -65,9 +65,9 @@ TEST_F(UnreadTest, a_failed_member_that_speaks_with_another_key_is_remembered_fo
 
 TEST_F(UnreadTest, what_is_damaged_or_comes_from_strangers_says_nothing) {
   for_a_while([&] {
-    fault(tests::ip(2), Fault::truncated);
-    fault(tests::ip(9), Fault::not_opened);
-    fault(tests::ip(9), Fault::plaintext, By::stream);
+    fail_to_decode(tests::ip(2), DecodeError::truncated);
+    fail_to_decode(tests::ip(9), DecodeError::not_opened);
+    fail_to_decode(tests::ip(9), DecodeError::plaintext, By::stream);
   });
   EXPECT_FALSE(of("n2"));
   EXPECT_EQ(figures().differ, 0u);
@@ -77,7 +77,7 @@ TEST_F(UnreadTest, what_is_damaged_or_comes_from_strangers_says_nothing) {
 TEST_F(UnreadTest, a_stream_counts_where_only_one_member_can_have_opened_it) {
   Address from = tests::ip(2);
   from.port = 40000;
-  fault(from, Fault::not_opened, By::stream);
+  fail_to_decode(from, DecodeError::not_opened, By::stream);
   EXPECT_TRUE(of("n2"));
   const Address place = tests::ip(2);
   submit(table::AliveClaim{"neighbour", {1}, place.ip_view(), 7947, {}, tests::kSerfVersions});
@@ -87,7 +87,7 @@ TEST_F(UnreadTest, a_stream_counts_where_only_one_member_can_have_opened_it) {
 TEST_F(UnreadTest, people_hear_once_who_has_missed_a_change_of_the_keys) {
   for_a_while([&] {
     table->heard_from(id("n3"), steady);
-    fault(tests::ip(2), Fault::not_opened);
+    fail_to_decode(tests::ip(2), DecodeError::not_opened);
   });
   const auto lines = sent();
   ASSERT_EQ(lines.size(), 1u);
@@ -96,7 +96,7 @@ TEST_F(UnreadTest, people_hear_once_who_has_missed_a_change_of_the_keys) {
   EXPECT_THAT(lines[0], HasSubstr("Give n2 the keys of this node"));
   EXPECT_EQ(figures().differ, 1u);
   EXPECT_THAT(lines[0], HasSubstr(figures().trouble));
-  for_a_while([&] { fault(tests::ip(2), Fault::not_opened); });
+  for_a_while([&] { fail_to_decode(tests::ip(2), DecodeError::not_opened); });
   EXPECT_THAT(sent(), IsEmpty());
   read(tests::ip(2), 0);
   EXPECT_EQ(figures().differ, 0u) << "it has the keys now";
@@ -105,8 +105,8 @@ TEST_F(UnreadTest, people_hear_once_who_has_missed_a_change_of_the_keys) {
 
 TEST_F(UnreadTest, a_node_that_can_read_nobody_has_missed_it_itself) {
   for_a_while([&] {
-    fault(tests::ip(2), Fault::not_opened);
-    fault(tests::ip(3), Fault::not_opened);
+    fail_to_decode(tests::ip(2), DecodeError::not_opened);
+    fail_to_decode(tests::ip(3), DecodeError::not_opened);
   });
   EXPECT_THAT(sent(), ElementsAre(HasSubstr("Give this node the keys of one of them")));
   EXPECT_THAT(figures().trouble, HasSubstr("n2, n3 use a key"));
@@ -117,19 +117,19 @@ TEST_F(UnreadTest, a_node_that_missed_the_end_of_a_rotation_does_not_offer_its_k
   for_a_while([&] { read(tests::ip(2), 1); });
   EXPECT_THAT(figures().trouble, HasSubstr("n2 uses the key"));
   EXPECT_THAT(figures().trouble, testing::Not(HasSubstr("the keys of this node")));
-  for_a_while([&] { fault(tests::ip(2), Fault::not_opened); });
+  for_a_while([&] { fail_to_decode(tests::ip(2), DecodeError::not_opened); });
   EXPECT_THAT(figures().trouble, testing::Not(HasSubstr("the keys of this node")));
 }
 
-TEST_F(UnreadTest, one_packet_that_was_under_way_is_no_trouble) {
-  fault(tests::ip(3), Fault::not_opened);
+TEST_F(UnreadTest, one_packet_that_was_under_way_causes_no_warning) {
+  fail_to_decode(tests::ip(3), DecodeError::not_opened);
   steady += milliseconds(100);
-  fault(tests::ip(3), Fault::not_opened);
+  fail_to_decode(tests::ip(3), DecodeError::not_opened);
   EXPECT_EQ(figures().differ, 0u);
   EXPECT_THAT(sent(), IsEmpty());
 }
 
-TEST_F(UnreadTest, an_old_key_is_trouble_only_of_a_member_that_does_not_answer) {
+TEST_F(UnreadTest, an_old_key_is_reported_only_if_the_member_does_not_answer) {
   for_a_while([&] {
     table->heard_from(id("n3"), steady);
     read(tests::ip(3), 1);
@@ -146,10 +146,10 @@ TEST_F(UnreadTest, an_old_key_is_trouble_only_of_a_member_that_does_not_answer) 
 
 TEST_F(UnreadTest, a_node_that_knows_nobody_yet_sees_that_its_seed_has_other_keys) {
   rebuild();
-  fault(tests::ip(2), Fault::not_opened, By::answer);
+  fail_to_decode(tests::ip(2), DecodeError::not_opened, By::answer);
   EXPECT_THAT(figures().trouble, HasSubstr("10.0.0.2:7946 uses a key"));
   EXPECT_THAT(figures().trouble, HasSubstr("Give this node the keys of 10.0.0.2:7946"));
-  for_a_while([&] { fault(tests::ip(2), Fault::not_opened, By::answer); });
+  for_a_while([&] { fail_to_decode(tests::ip(2), DecodeError::not_opened, By::answer); });
   EXPECT_THAT(sent(), IsEmpty()) << "the join has said so";
 }
 

@@ -39,7 +39,7 @@ void ZoneLayer::on_message(Context& context, const component::Origin& origin, co
   auto sealer = transport.open_from_relay(relay->message, opened_);
   if (sealer && !transport.accepts(*sealer, component::facts_of(context.members, *context.keys, sealer->id),
                                    wire::Binding::relay))
-    sealer = Failure(wire::Fault::replayed);
+    sealer = Failure(wire::DecodeError::replayed);
   // A refusal cannot be relayed. But the sender takes up the session of any message that it gets.
   if (!sealer && transport.take_refusal() && new_sessions_.spend(context.now.steady, first.from)) {
     transport.sessions.start_over(context.key_of(sender), std::nullopt);

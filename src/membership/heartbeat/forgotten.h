@@ -19,7 +19,7 @@ inline constexpr std::size_t kForgottenTold = 8;   // in one message
 class Forgotten {
  public:
   // Returns false if this is known already.
-  bool add(const component::Context& context, std::string_view name, Incarnation generation);
+  bool add(const component::Context& context, const wire::ForgottenMember& member);
   // The last generation of this member; none if it was not forgotten.
   std::optional<Incarnation> life_of(std::string_view name) const;
   // Gossips the record for another while.
@@ -32,9 +32,10 @@ class Forgotten {
     std::string name;
     Incarnation generation;
     Time since{};
+    bool has_left = false;
     template <class Archive>
     void fields(Archive& archive) {
-      archive(name, generation, since);
+      archive(name, generation, since, has_left);
     }
   };
   const std::vector<Record>& all() const { return records_; }

@@ -4,6 +4,7 @@
 #include <bit>
 #include <utility>
 
+#include "membership/component/ephemeral.h"
 #include "membership/component/own_facts.h"
 
 namespace hearsay::heartbeat {
@@ -19,27 +20,36 @@ constexpr Duration kRenewPause = std::chrono::seconds(2);
 
 component::Peer peer_at(const Address& address) { return {address, true, broadcast::Audience::hearsay}; }
 
+// Nobody would believe such a member's heartbeats, and it cannot know that unless it is told.
+bool runs_in_ended_generation(const Received& told, const Held& held) {
+  if (!told.first_hand || told.left) return false;
+  if (told.generation != held.generation) return told.generation < held.generation;
+  const bool counts_anew = !table::is_up(held.verdict) && told.heartbeat < held.heartbeat;
+  return held.verdict == Verdict::left || counts_anew;
+}
+
+// Whether a leave within the generation that we hold is news.
+bool ends_held_generation(const Received& told, const Held& held) {
+  if (held.verdict == Verdict::left) return false;
+  // The node that ran `force-leave` may have missed the failed member's last heartbeats.
+  return !table::is_up(held.verdict) || told.heartbeat >= held.heartbeat;
+}
+
 }  // namespace
 
 Ruling rule(const Received& told, const Held& held) {
-  const bool down = !table::is_up(held.verdict);
-  if (told.first_hand && !told.left) {
-    const bool over = told.generation == held.generation &&
-                      (held.verdict == Verdict::left || (down && told.heartbeat < held.heartbeat));
-    if (over || told.generation < held.generation) return Ruling::tell_it;
-  }
+  if (runs_in_ended_generation(told, held)) return Ruling::tell_it;
   if (told.generation < held.generation) return Ruling::stale;
+  const bool down = !table::is_up(held.verdict);
   const bool new_life = told.generation > held.generation;
-  if (told.left) {
-    // The node that ran `force-leave` may have missed the failed member's last heartbeats.
-    const bool news = new_life || (held.verdict != Verdict::left && (down || told.heartbeat >= held.heartbeat));
-    return news ? Ruling::left : Ruling::stale;
-  }
+  if (told.left) return new_life || ends_held_generation(told, held) ? Ruling::left : Ruling::stale;
+  // A leave is final for its generation, whatever counters are still on their way.
   if (!new_life && held.verdict == Verdict::left) return Ruling::stale;
   // A node that lost its disk counts its facts anew. So after the end of a run, another address is news by itself.
   const bool moved = down && told.first_hand && told.elsewhere;
   const bool newer_facts = new_life || told.facts > held.facts || moved;
   if (!newer_facts && told.heartbeat <= held.heartbeat) return Ruling::stale;
+  // Others may pass on counters from before the failure, so only the member itself can show that it is back.
   if (down && !told.first_hand) return new_life && !told.has_facts ? Ruling::want_facts : Ruling::ask_first;
   if (newer_facts) return told.has_facts ? Ruling::facts : Ruling::want_facts;
   return Ruling::counter;
@@ -92,10 +102,10 @@ void HeartbeatTable::beat(Context& context) {
 void HeartbeatTable::ask_waiting(Context& context) {
   std::vector<Waiting> waiting;
   waiting.swap(waiting_);
-  for (const Waiting& one : waiting) {
-    if (!context.members.contains(one.member)) continue;
-    at(one.member).waits = false;
-    if (!table::is_up(context.members.row(one.member).verdict)) ask(context, one.member, one.there);
+  for (const Waiting& waiter : waiting) {
+    if (!context.members.contains(waiter.member)) continue;
+    at(waiter.member).waits = false;
+    if (!table::is_up(context.members.row(waiter.member).verdict)) ask(context, waiter.member, waiter.there);
   }
 }
 
@@ -124,8 +134,9 @@ void HeartbeatTable::ask_newcomer(Context& context, Newcomer& newcomer) {
 
 bool HeartbeatTable::is_answer(const Origin& origin, const wire::Heartbeat& message) {
   if (message.type != wire::HearsayType::echo_reply) return false;
-  return std::erase_if(newcomers_, [&](const Newcomer& one) {
-           return one.address == origin.from && one.name == message.sender && one.number == message.number;
+  return std::erase_if(newcomers_, [&](const Newcomer& newcomer) {
+           return newcomer.address == origin.from && newcomer.name == message.sender &&
+                  newcomer.number == message.number;
          }) > 0;
 }
 
@@ -194,19 +205,19 @@ std::size_t HeartbeatTable::room_in(const wire::Heartbeat& message) const {
 
 void HeartbeatTable::hear(Context& context, const Origin& origin, const wire::Heartbeat& message) {
   wants_.clear();
-  for (const auto& told : message.forgotten) hear_forgotten(context, origin, told);
+  for (const auto& told : message.forgotten) hear_forgotten(context, origin, message.sender, told);
   for (const auto& entry : message.entries) hear_one(context, origin, message, entry);
 }
 
 void HeartbeatTable::forget(Context& context, std::string_view name, Incarnation generation) {
-  forgotten_.add(context, name, generation);
+  forgotten_.add(context, {name, generation, true});
   submit_forget(context, name, Evidence::Source::command);
 }
 
 void HeartbeatTable::on_outcome(const Context& context, const component::Outcome& outcome) {
   const auto* forget = std::get_if<table::ForgetClaim>(&outcome.claim->body);
   if (forget != nullptr && forget->prunes && outcome.accepted())
-    forgotten_.add(context, forget->name, outcome.held);
+    forgotten_.add(context, {forget->name, outcome.held, outcome.before == Status::left});
 }
 
 void HeartbeatTable::submit_forget(Context& context, std::string_view name, Evidence::Source source) {
@@ -215,17 +226,22 @@ void HeartbeatTable::submit_forget(Context& context, std::string_view name, Evid
   context.submit(std::move(claim));
 }
 
-void HeartbeatTable::hear_forgotten(Context& context, const Origin& origin, const wire::ForgottenMember& told) {
+void HeartbeatTable::hear_forgotten(Context& context, const Origin& origin, std::string_view sender,
+                                    const wire::ForgottenMember& told) {
   if (told.name == context.config.name)
     return hear_of_self(context, origin, {told.name, told.generation, 0, 0, true});
   const MemberId id = context.members.find(told.name);
   const Incarnation held{id.valid() ? context.members.row(id).incarnation : 0};
   const auto authority = origin.answers_us() ? table::Authority::answer : table::Authority::anybody;
   if (!table::believable(told.generation, held, authority) || told.generation < held) return;
-  if (!forgotten_.add(context, told.name, told.generation) || !id.valid()) return;
+  if (!forgotten_.add(context, told) || !id.valid()) return;
   if (!table::is_up(context.members.row(id).verdict))
     return submit_forget(context, told.name, Evidence::Source::gossip);
-  table::Claim claim{table::DeadClaim{told.name, held, told.name}, {}};
+  // An ephemeral member is also forgotten as soon as it fails. It may only be cut off, so that must not become a
+  // leave.
+  const bool has_failed = !told.has_left && component::is_ephemeral(context.members, id);
+  table::Claim claim{table::DeadClaim{told.name, held, has_failed ? sender : told.name}, {}};
+  if (has_failed) claim.evidence.accuser = sender;
   claim.evidence.heard_from = origin.from;
   claim.evidence.source = Evidence::Source::gossip;
   context.submit(std::move(claim));
@@ -249,7 +265,7 @@ void HeartbeatTable::tell_forgotten(Context& context, const Origin& origin, std:
   context.out.send(peer_at(origin.from), beats);
   // Without keys, it becomes a member when it answers, so it is asked again in the next round.
   const bool waits =
-      std::ranges::any_of(newcomers_, [&](const Newcomer& one) { return one.address == origin.from; });
+      std::ranges::any_of(newcomers_, [&](const Newcomer& newcomer) { return newcomer.address == origin.from; });
   if (!origin.sealed && !waits && newcomers_.size() < kNewcomersMax)
     newcomers_.push_back({origin.from, std::string(name), rng_.next() | 1, 0, {}});
 }
@@ -268,25 +284,7 @@ void HeartbeatTable::hear_one(Context& context, const Origin& origin, const wire
   table::Claim claim;
   claim.evidence.heard_from = origin.from;
   claim.evidence.source = origin.is_stream() ? Evidence::Source::push_pull : Evidence::Source::gossip;
-  if (!id.valid()) {
-    if (entry.left || entry.generation.value == 0) return;
-    if (const auto over = forgotten_.life_of(entry.name); over && entry.generation <= *over) {
-      if (entry.name == message.sender) return tell_forgotten(context, origin, entry.name, *over);
-      // The sender has missed it, and finds nobody who would share its suspicion.
-      forgotten_.tell_again(context, entry.name);
-      return;
-    }
-    if (!entry.has_facts) {
-      wants_.push_back(entry.name);
-      return;
-    }
-    claim.trust = component::trust_in(context, origin);
-    if (entry.name == message.sender && Address::from_ip(entry.addr, entry.port) == origin.from) {
-      claim.evidence.source = Evidence::Source::first_hand;
-      claim.trust = table::Trust::proven;  // we listen to a newcomer only after it has answered us
-    }
-    return appear(context, std::move(claim), entry);
-  }
+  if (!id.valid()) return hear_of_unknown(context, origin, message, entry, std::move(claim));
   const auto& row = context.members.row(id);
   const Beat& held = at(id);
   const Address here = context.members.address(id);
@@ -328,6 +326,28 @@ void HeartbeatTable::hear_one(Context& context, const Origin& origin, const wire
     case Ruling::counter:
       return take_counter(context, id, entry, std::move(claim));
   }
+}
+
+void HeartbeatTable::hear_of_unknown(Context& context, const Origin& origin, const wire::Heartbeat& message,
+                                     const wire::HeartbeatEntry& entry, table::Claim claim) {
+  if (entry.left || entry.generation.value == 0) return;
+  // Old gossip must not bring back a generation that the cluster has forgotten.
+  if (const auto over = forgotten_.life_of(entry.name); over && entry.generation <= *over) {
+    if (entry.name == message.sender) return tell_forgotten(context, origin, entry.name, *over);
+    // The sender has missed it, and finds nobody who would share its suspicion.
+    forgotten_.tell_again(context, entry.name);
+    return;
+  }
+  if (!entry.has_facts) {
+    wants_.push_back(entry.name);
+    return;
+  }
+  claim.trust = component::trust_in(context, origin);
+  if (entry.name == message.sender && Address::from_ip(entry.addr, entry.port) == origin.from) {
+    claim.evidence.source = Evidence::Source::first_hand;
+    claim.trust = table::Trust::proven;  // we listen to a newcomer only after it has answered us
+  }
+  appear(context, std::move(claim), entry);
 }
 
 void HeartbeatTable::appear(Context& context, table::Claim claim, const wire::HeartbeatEntry& entry) {

@@ -185,7 +185,7 @@ class HeartbeatTable {
     }
   };
   void ask_newcomer(component::Context& context, Newcomer& newcomer);
-  void hear_forgotten(component::Context& context, const component::Origin& origin,
+  void hear_forgotten(component::Context& context, const component::Origin& origin, std::string_view sender,
                       const wire::ForgottenMember& told);
   static void submit_forget(component::Context& context, std::string_view name, Evidence::Source source);
   // Forgets members that were up when we heard that they are to be forgotten, and that have been silent since.
@@ -197,6 +197,8 @@ class HeartbeatTable {
   void tell_called_dead(component::Context& context, MemberId id, const Address& there);
   void hear_one(component::Context& context, const component::Origin& origin, const wire::Heartbeat& message,
                 const wire::HeartbeatEntry& entry);
+  void hear_of_unknown(component::Context& context, const component::Origin& origin, const wire::Heartbeat& message,
+                       const wire::HeartbeatEntry& entry, table::Claim claim);
   void hear_of_self(component::Context& context, const component::Origin& origin,
                     const wire::HeartbeatEntry& entry);
   void appear(component::Context& context, table::Claim claim, const wire::HeartbeatEntry& entry);

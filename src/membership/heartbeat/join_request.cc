@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "wire/refusal.h"
+
 namespace hearsay::heartbeat {
 
 using component::Context;
@@ -33,7 +35,7 @@ std::string JoinRequest::objection(Context& context, const Origin& origin, const
   if (look.entries.size() != 1 || !look.entries[0].has_facts || look.entries[0].name != look.sender)
     return "a look tells of its sender, and of nobody else";
   if (!look.addressee.empty() && look.addressee != context.config.name)
-    return "this is " + context.config.name + ", not " + std::string(look.addressee);
+    return wire::other_node_refusal(context.config.name, look.addressee);
   const auto& entry = look.entries[0];
   const Address address = Address::from_ip(entry.addr, entry.port);
   const std::string name(entry.name);
@@ -94,8 +96,11 @@ void JoinRequest::welcome(Context& context, StreamId stream, std::string_view na
   const MemberId newcomer = context.members.find(name);
   wire::Heartbeat& reply = heartbeats_->begin(context, wire::HearsayType::join_reply);
   for (const MemberId id : context.members.order()) {
-    if (HeartbeatTable::is_told(context, id) || id == newcomer)
+    if (HeartbeatTable::is_told(context, id) || id == newcomer) {
       reply.entries.push_back(heartbeats_->entry(context, id, true));
+    } else if (newcomer.valid() && table::status_of(context.members.row(id)) == Status::failed) {
+      reply.failed.push_back(context.members.name(id));
+    }
   }
   const auto over = newcomer.valid() ? std::nullopt : heartbeats_->forgotten().life_of(name);
   if (over) reply.entries.push_back({name, *over, 0, 0, true});  // the newcomer begins above it

@@ -28,7 +28,7 @@ bool Opinions::counts(const Context& context, HeartbeatTable& heartbeats, const 
 }
 
 void Opinions::put(Context& context, const Row& row) {
-  const auto key = [](const Row& one) { return std::pair(one.subject, one.observer); };
+  const auto key = [](const Row& opinion) { return std::pair(opinion.subject, opinion.observer); };
   const auto place = std::ranges::lower_bound(rows_, key(row), {}, key);
   if (place != rows_.end() && key(*place) == key(row)) {
     if (row.generation > place->generation || row.heartbeat > place->heartbeat) *place = row;

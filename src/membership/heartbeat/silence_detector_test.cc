@@ -166,15 +166,15 @@ TEST(AgeOfNews, a_timeout_that_is_too_short_is_refused_with_the_figure_that_woul
   config.heartbeat.detector = DetectorKind::timeout;
   EXPECT_TRUE(validate(config).empty());
   config.heartbeat.mode = ExchangeMode::digest;
-  const auto faults = validate(config);
-  ASSERT_EQ(faults.size(), 1u);
-  EXPECT_EQ(faults[0].key, "heartbeat.suspect_after");
+  const auto errors = validate(config);
+  ASSERT_EQ(errors.size(), 1u);
+  EXPECT_EQ(errors[0].key, "heartbeat.suspect_after");
   config.heartbeat.suspect_after = std::chrono::ceil<seconds>(
       age_of_news(config.heartbeat, config.heartbeat.expected_members, config.packet_bytes));
   config.heartbeat.failed_after = 2 * config.heartbeat.suspect_after;
-  EXPECT_NE(faults[0].cure.find(std::to_string(config.heartbeat.suspect_after / seconds(1)) + "s"),
+  EXPECT_NE(errors[0].cure.find(std::to_string(config.heartbeat.suspect_after / seconds(1)) + "s"),
             std::string::npos)
-      << faults[0].cure;
+      << errors[0].cure;
   EXPECT_TRUE(validate(config).empty());
   config.heartbeat.mode = ExchangeMode::push_pull;
   config.heartbeat.detector = DetectorKind::phi;

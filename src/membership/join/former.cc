@@ -1,5 +1,7 @@
 #include "membership/join/former.h"
 
+#include "membership/component/join_target.h"
+
 namespace hearsay::join {
 
 using component::Context;
@@ -7,21 +9,21 @@ using component::Outcome;
 
 namespace {
 
-bool is_far(const FormerMember& one) { return !one.meta.empty(); }
+bool is_far(const FormerMember& former) { return !former.meta.empty(); }
 
 // The wall clock may be set back after the start, and that must not begin the time again.
-Duration down_for(const Context& context, const Now& started, const FormerMember& one) {
+Duration down_for(const Context& context, const Now& started, const FormerMember& former) {
   const WallTime now = std::max(context.now.wall, started.wall + (context.now.steady - started.steady));
-  return one.down_since ? std::max(now - *one.down_since, Duration{}) : Duration{};
+  return former.down_since ? std::max(now - *former.down_since, Duration{}) : Duration{};
 }
 
-void add_former(Context& context, const Now& started, const FormerMember& one, table::Claim::Kind kind) {
+void add_former(Context& context, const Now& started, const FormerMember& former, table::Claim::Kind kind) {
   if (!table::is_up(context.members.self_row().verdict)) return;  // we have left meanwhile
-  table::Claim claim{table::AliveClaim{one.name, Incarnation{0}, one.address.ip_view(), one.address.port, one.meta,
-                                       context.members.our_versions()},
+  table::Claim claim{table::AliveClaim{former.name, Incarnation{0}, former.address.ip_view(), former.address.port,
+                                       former.meta, context.members.our_versions()},
                      {}};
   claim.kind = kind;
-  claim.down_for = down_for(context, started, one);
+  claim.down_for = down_for(context, started, former);
   claim.evidence.source = Evidence::Source::missed;
   context.submit(std::move(claim));
 }
@@ -30,8 +32,9 @@ void add_former(Context& context, const Now& started, const FormerMember& one, t
 
 void Former::start(const Context& context) {
   started_ = context.now;
-  std::erase_if(missed_, [&](const FormerMember& one) {
-    return one.name == context.config.name || down_for(context, started_, one) >= context.config.serf.forget_after;
+  std::erase_if(missed_, [&](const FormerMember& former) {
+    return former.name == context.config.name ||
+           down_for(context, started_, former) >= context.config.serf.forget_after;
   });
   context.members.arrival().missed = missed_.size();
   if (missed_.empty()) return;
@@ -41,8 +44,20 @@ void Former::start(const Context& context) {
 
 void Former::on_outcome(const Context& context, const Outcome& outcome) {
   if (missed_.empty() || !outcome.accepted() || !context.members.contains(outcome.member)) return;
-  std::erase_if(missed_, [&](const FormerMember& one) { return one.name == context.members.name(outcome.member); });
+  std::erase_if(missed_,
+                [&](const FormerMember& former) { return former.name == context.members.name(outcome.member); });
   context.members.arrival().missed = missed_.size();
+}
+
+void Former::on_datagram(Context& context, const Address& from) {
+  // Before that, the first join is still running, and it usually brings all members.
+  if (missed_.empty() || !is_back_ || context.now.steady < next_join_) return;
+  if (context.members.is_known_address(from) || !table::is_up(context.members.self_row().verdict)) return;
+  const auto sender =
+      std::ranges::find_if(missed_, [&](const FormerMember& member) { return same_place(member.address, from); });
+  if (sender == missed_.end()) return;
+  next_join_ = context.after(kFindWithin);
+  context.out.join({component::join_target(sender->name, sender->address)});
 }
 
 void Former::on_time(Context& context) {
@@ -57,19 +72,20 @@ void Former::on_time(Context& context) {
 }
 
 void Former::list_far_members(Context& context) {
-  for (const FormerMember& one : missed_) {
+  for (const FormerMember& former : missed_) {
     // If a peer has told us of the zone, it knows better who is in it.
-    if (is_far(one) && !context.members.zones().has(component::zone_tags_in(one.meta).zone)) far_.push_back(one);
+    if (is_far(former) && !context.members.zones().has(component::zone_tags_in(former.meta).zone))
+      far_.push_back(former);
   }
   if (std::erase_if(missed_, is_far) == 0) return;
-  for (const FormerMember& one : far_) add_former(context, started_, one, table::Claim::Kind::remembered);
+  for (const FormerMember& former : far_) add_former(context, started_, former, table::Claim::Kind::remembered);
 }
 
 void Former::fail(Context& context, std::vector<FormerMember> gone) {
   context.members.arrival().missed = missed_.size();
   failed_ = std::move(gone);
   std::erase_if(failed_, is_far);
-  for (const FormerMember& one : failed_) add_former(context, started_, one, table::Claim::Kind::missed);
+  for (const FormerMember& former : failed_) add_former(context, started_, former, table::Claim::Kind::missed);
 }
 
 }  // namespace hearsay::join

@@ -32,13 +32,15 @@ class Former {
 
   void start(const component::Context& context);
   void on_outcome(const component::Context& context, const component::Outcome& outcome);
+  // A member that is missed may still list this node as alive. Then it has no reason to join it again.
+  void on_datagram(component::Context& context, const Address& from);
   void on_time(component::Context& context);
   Time next_deadline() const { return first_of(alone_, due_); }
 
   // A peer that remembers our previous run has told all it knows. We miss only the members that it knows, too.
   template <class IsKnown>
   void keep_only(IsKnown is_known) {
-    std::erase_if(missed_, [&](const FormerMember& one) { return !is_known(std::string_view(one.name)); });
+    std::erase_if(missed_, [&](const FormerMember& former) { return !is_known(std::string_view(former.name)); });
   }
   void drop_pruned(const component::Context& context) {
     keep_only([&](std::string_view name) { return !context.members.prunes().time_of(name); });
@@ -47,11 +49,11 @@ class Former {
   template <class IsFailed>
   void fail_now(component::Context& context, IsFailed is_failed) {
     std::vector<FormerMember> gone;
-    for (const FormerMember& one : missed_) {
-      if (is_failed(std::string_view(one.name))) gone.push_back(one);
+    for (const FormerMember& former : missed_) {
+      if (is_failed(std::string_view(former.name))) gone.push_back(former);
     }
     if (gone.empty()) return;
-    std::erase_if(missed_, [&](const FormerMember& one) { return is_failed(std::string_view(one.name)); });
+    std::erase_if(missed_, [&](const FormerMember& former) { return is_failed(std::string_view(former.name)); });
     fail(context, std::move(gone));
   }
   // Stops waiting for the members of other zones.
@@ -63,7 +65,7 @@ class Former {
 
   template <class Archive>
   void fields(Archive& archive) {
-    for (FormerMember& one : missed_) archive(one.name, one.address);
+    for (FormerMember& former : missed_) archive(former.name, former.address);
     archive(alone_, due_, is_back_);
   }
 
@@ -76,6 +78,7 @@ class Former {
   Now started_{};
   Time alone_ = kNever;
   Time due_ = kNever;
+  Time next_join_{};  // of a missed member that was heard
   bool is_back_ = false;
 };
 

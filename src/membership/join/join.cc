@@ -4,11 +4,13 @@
 
 #include "membership/join/outsiders.h"
 #include "membership/join/presence.h"
+#include "wire/refusal.h"
 
 namespace hearsay::join {
 
 using component::Context;
 using component::Origin;
+using component::RequestError;
 
 namespace {
 
@@ -16,29 +18,36 @@ constexpr Duration kWarnPause = std::chrono::seconds(10);
 
 // Other refusals mean that another node has the address now. They say nothing about us.
 bool is_about_us(std::string_view refusal) {
-  return !names_other_cluster(refusal) && !refusal.starts_with("this is ");
+  const wire::JoinRefusal reason = wire::decode_join_refusal(refusal);
+  return reason != wire::JoinRefusal::other_cluster && reason != wire::JoinRefusal::other_node;
 }
 
-// The peer had accepted the connection, and ended it without a word.
-bool was_reset(std::string_view failure) {
-  const auto says = [&](std::string_view part) { return failure.find(part) != std::string_view::npos; };
-  return says("reset") || says("closed the stream") || says("Broken pipe");
+bool awaits_admission(const Context& context) {
+  return !context.config.invitation.empty() &&
+         (context.keys == nullptr || context.keys->own_certificate() == nullptr);
 }
 
 // What helps against this failure of a peer to answer, and nothing else.
-const char* cure_of(const Config& config, std::string_view failure) {
-  const auto says = [&](std::string_view part) { return failure.find(part) != std::string_view::npos; };
-  if (says("has none") && says("identit") && !config.invitation.empty())
-    return "it joins by itself once its invitation is accepted";
-  if (says("identit")) return "run `hearsay invite` on an admitter, and the line that it prints on the new member";
-  if (says("it is encrypted"))
-    return "give this node the keyring of a member (`hearsay keys list` there shows the keys), and start it again";
-  if (says("it is not encrypted")) return "give that node the keyring of this one, and start it again";
-  if (says("Too many open files")) return "raise the limit of open files of this process (ulimit -n)";
-  if (says("another label")) return "give both the same label";
-  if (was_reset(failure))
-    return "that node has just ended, or has another label or name than expected; `hearsay info` there says what "
-           "it drops";
+const char* cure_of(const Context& context, RequestError error) {
+  switch (error) {
+    case RequestError::identity:
+      if (awaits_admission(context)) return "it joins by itself once its invitation is accepted";
+      return "run `hearsay invite` on an admitter, and the line that it prints on the new member";
+    case RequestError::unknown_key:
+      return "give this node the keyring of a member (`hearsay keys list` there shows the keys), and start it "
+             "again";
+    case RequestError::not_encrypted:
+      return "give that node the keyring of this one, and start it again";
+    case RequestError::own:
+      return "check this node's `bind` address, and the limit of open files of this process (ulimit -n)";
+    case RequestError::other_label:
+      return "give both the same label";
+    case RequestError::reset:
+      return "that node has just ended, or has another label or name than expected; `hearsay info` there says what "
+             "it drops";
+    case RequestError::other:
+      break;
+  }
   return "check that a node runs there, its gossip port, and firewalls for TCP and UDP";
 }
 
@@ -204,15 +213,15 @@ bool Join::on_answer(Context& context, StreamId stream) {
   Time& joined_at = context.members.arrival().joined_at;
   joined_at = std::min(joined_at, context.now.steady);
   refused_by_.clear();
-  complaint_pause_ = {};
-  complains_at_ = {};
+  warning_pause_ = {};
+  warns_at_ = {};
   streams_.erase(found);
   const bool asked_for = !running.quiet;
   one_done(context, number);
   return asked_for;
 }
 
-void Join::on_stream_end(Context& context, StreamId stream, std::string_view why) {
+void Join::on_stream_end(Context& context, StreamId stream, std::string_view why, RequestError error) {
   const auto found = streams_.find(stream);
   if (found == streams_.end()) return;
   Asked asked = std::move(found->second);
@@ -220,8 +229,8 @@ void Join::on_stream_end(Context& context, StreamId stream, std::string_view why
   if (asked.what == refused_by_) refused_by_.clear();
   const Time again = context.after(kJoinRetryPause * (1 << asked.retries));
   const Running& running = running_.at(asked.join);
-  if (!was_reset(why) || asked.retries >= kJoinRetries || again >= running.retries_until)
-    return one_done(context, asked.join, asked.what + ": " + std::string(why));
+  if (error != RequestError::reset || asked.retries >= kJoinRetries || again >= running.retries_until)
+    return one_done(context, asked.join, asked.what + ": " + std::string(why), error);
   ++asked.retries;
   const auto place = std::ranges::find_if(retries_, [&](const auto& retry) { return retry.first > again; });
   retries_.emplace(place, again, std::move(asked));
@@ -247,10 +256,13 @@ void Join::on_refusal(Context& context, StreamId stream, std::string_view why) {
   one_done(context, asked.join);
 }
 
-void Join::one_done(Context& context, std::uint64_t number, std::string failure) {
+void Join::one_done(Context& context, std::uint64_t number, std::string failure, RequestError kind) {
   const auto found = running_.find(number);
   Running& running = found->second;
-  if (!failure.empty()) running.last_failure = std::move(failure);
+  if (!failure.empty()) {
+    running.last_failure = std::move(failure);
+    running.last_error = kind;
+  }
   if (--running.waiting > 0) return;
   std::optional<Error> error;
   if (!running.answered.empty()) {
@@ -260,24 +272,24 @@ void Join::one_done(Context& context, std::uint64_t number, std::string failure)
                   "the peer is there and reachable: mend what it says, then join again"};
   } else if (!running.last_failure.empty()) {
     error = Error{Errc::unreachable, "no peer could be joined; the last one tried, " + running.last_failure,
-                  cure_of(context.config, running.last_failure)};
+                  cure_of(context, running.last_error)};
   } else if (!running.self.empty()) {
     error = Error{Errc::invalid_argument, "nobody else to join: " + running.self + " is this node itself",
                   "name another node; the first one of a cluster joins nobody"};
   }
-  if (running.quiet && error && error->code != Errc::invalid_argument) maybe_complain(context, *error);
+  if (running.quiet && error && error->code != Errc::invalid_argument) maybe_warn(context, *error);
   done(context, running.command, static_cast<std::uint32_t>(running.answered.size()), std::move(error));
   running_.erase(found);
 }
 
-void Join::maybe_complain(Context& context, const Error& error) {
+void Join::maybe_warn(Context& context, const Error& error) {
   const bool refused = error.code == Errc::refused && !refused_by_.empty();
   const bool news = context.members.size() == 1 || (context.members.up() <= 1 && refused);
-  if (!news || context.now.steady < complains_at_) return;
-  if (complaint_pause_ != Duration{})
+  if (!news || context.now.steady < warns_at_) return;
+  if (warning_pause_ != Duration{})
     context.out.notify({context.now, Warning{"still alone: " + hearsay::describe(error)}});
-  complaint_pause_ = std::clamp(2 * complaint_pause_, kAloneWarningPause, kAloneWarningPauseMax);
-  complains_at_ = context.after(complaint_pause_);
+  warning_pause_ = std::clamp(2 * warning_pause_, kAloneWarningPause, kAloneWarningPauseMax);
+  warns_at_ = context.after(warning_pause_);
 }
 
 }  // namespace hearsay::join

@@ -19,6 +19,7 @@
 #include "hearsay/command.h"
 #include "hearsay/node.h"
 #include "membership/component/context.h"
+#include "membership/component/stream_end.h"
 
 namespace hearsay::join {
 
@@ -57,7 +58,8 @@ class Join {
   void on_reply(component::Context& context, CallId call, const Resolved& resolved);
   // Returns true if this answers an exchange of a join that the application asked for. Such a join is announced.
   bool on_answer(component::Context& context, StreamId stream);
-  void on_stream_end(component::Context& context, StreamId stream, std::string_view why);
+  void on_stream_end(component::Context& context, StreamId stream, std::string_view why,
+                     component::RequestError error);
   // The peer answered our greeting, so it gets the introduction. Returns false if this was no greeting of ours.
   bool on_greeted(component::Context& context, StreamId stream);
   // A node sent a greeting. Returns false if it is in another cluster; then we have refused it.
@@ -89,7 +91,7 @@ class Join {
   template <class Archive>
   void fields(Archive& archive) {
     archive(running_, streams_, calls_, numbers_, next_address_, asked_for_, has_joined_, warned_at_, only_us_,
-            complains_at_, complaint_pause_, refused_by_);
+            warns_at_, warning_pause_, refused_by_);
     for (auto& [at, asked] : retries_) archive(at, asked);
   }
 
@@ -102,6 +104,7 @@ class Join {
     std::set<std::uint32_t> answered;  // indexes in the command's peers
     Time retries_until{};
     std::string last_failure;
+    component::RequestError last_error = component::RequestError::other;
     std::string refusal;  // reported first, because it says more than last_failure
     std::string self;     // the peer that is this node itself
     template <class Archive>
@@ -127,8 +130,9 @@ class Join {
   // Should an attempt of our own contact this peer?
   bool is_missing(const component::Context& context, const std::string& node, const Address& peer) const;
   // An exchange or a look-up has ended. `failure` says why nobody answered.
-  void one_done(component::Context& context, std::uint64_t number, std::string failure = {});
-  void maybe_complain(component::Context& context, const Error& error);
+  void one_done(component::Context& context, std::uint64_t number, std::string failure = {},
+                component::RequestError kind = component::RequestError::other);
+  void maybe_warn(component::Context& context, const Error& error);
 
   component::Introduction* introduction_;
   std::uint64_t numbers_ = 0;
@@ -141,8 +145,8 @@ class Join {
   bool has_joined_ = false;
   Time warned_at_{};
   std::set<std::string> only_us_;  // names, as written, whose addresses are all ours
-  Time complains_at_{};
-  Duration complaint_pause_{};
+  Time warns_at_{};
+  Duration warning_pause_{};
   std::string refused_by_;  // the last peer that refused an attempt of our own; empty if it is gone
 };
 

@@ -29,9 +29,10 @@ class JoinTest : public tests::ComponentFixture {
     auto now_context = context();
     return tested.on_answer(now_context, StreamId{stream});
   }
-  void end(std::uint64_t stream, std::string_view why) {
+  void end(std::uint64_t stream, std::string_view why,
+           component::RequestError error = component::RequestError::other) {
     auto now_context = context();
-    tested.on_stream_end(now_context, StreamId{stream}, why);
+    tested.on_stream_end(now_context, StreamId{stream}, why, error);
   }
   void refuse(std::uint64_t stream, std::string_view why) {
     auto now_context = context();
@@ -101,7 +102,7 @@ TEST_F(JoinTest, when_nobody_answers_the_last_failure_is_told) {
 
 TEST_F(JoinTest, a_lack_of_descriptors_is_not_blamed_on_the_peer) {
   join({"10.0.0.2"});
-  end(2, "no socket: Too many open files");
+  end(2, "no socket: Too many open files", component::RequestError::own);
   const auto& done = std::get<CommandDone>(std::get<Notice>(out->items().back()).body);
   EXPECT_NE(done.error.value().cure.find("ulimit -n"), std::string::npos);
 }
@@ -333,8 +334,7 @@ TEST_F(JoinTest, a_join_that_was_reset_is_tried_again_a_few_times) {
     };
     for (unsigned i = 0; i < resets; ++i) {
       auto now_context = context();
-      tested.on_stream_end(now_context, asked(),
-                           i == 0 ? "Connection reset by peer" : "the peer closed the stream");
+      tested.on_stream_end(now_context, asked(), "in any words", component::RequestError::reset);
       pass(tested, std::chrono::milliseconds(500));
     }
     if (resets == kJoinRetries) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "wire/refusal.h"
+
 namespace hearsay::join {
 
 using component::Context;
@@ -12,7 +14,6 @@ using table::AddressRuling;
 namespace {
 constexpr std::size_t kToldMax = 64;
 constexpr Duration kToldPause = std::chrono::seconds(10);
-constexpr std::string_view kTaken = "name conflict: ";
 
 AddressRuling ruling(const Context& context, MemberId holder, const table::AliveClaim& claim) {
   return context.members.ruling(context.now.steady, holder, claim.addr, claim.port);
@@ -187,7 +188,7 @@ bool Moves::on_answer(Context& context, const Address& from, SeqNo number, std::
 }
 
 void Moves::on_refusal(Context& context, StreamId stream, std::string_view why) {
-  if (why.starts_with(kTaken)) on_answer(context, stream);
+  if (wire::decode_join_refusal(why) == wire::JoinRefusal::name_conflict) on_answer(context, stream);
 }
 
 void Moves::on_stream_end(Context& context, StreamId stream, component::StreamEnd how) {
@@ -258,7 +259,7 @@ void Moves::refuse(Context& context, StreamId join, const table::AliveClaim& new
                                     "run `hearsay force-leave " +
                                     name + "`"
                               : ", which answers; give this node another name";
-  context.out.answer(join, wire::ErrorReply{std::string(kTaken) + name + " is " + where + why});
+  context.out.answer(join, wire::ErrorReply{wire::name_conflict_refusal(name + " is " + where + why)});
 }
 
 }  // namespace hearsay::join

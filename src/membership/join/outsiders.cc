@@ -3,6 +3,8 @@
 #include <string>
 #include <vector>
 
+#include "wire/refusal.h"
+
 namespace hearsay::join {
 
 using component::Context;
@@ -21,11 +23,7 @@ MemberId member_at(const Context& context, const Address& place) {
 
 std::string other_cluster(const Config& config, std::string_view theirs) {
   if (theirs.empty() || config.cluster.empty() || theirs == config.cluster) return {};
-  return config.name + " is of the cluster \"" + config.cluster + "\", not of \"" + std::string(theirs) + "\"";
-}
-
-bool names_other_cluster(std::string_view refusal) {
-  return refusal.find(" is of the cluster \"") != refusal.npos && refusal.find("\", not of \"") != refusal.npos;
+  return wire::other_cluster_refusal(config.name, config.cluster, theirs);
 }
 
 void ask_outsider(Context& context, component::Introduction& introduction, const Address& place) {
@@ -50,7 +48,8 @@ void ask_outsiders_at(Context& context, component::Introduction& introduction, c
 }
 
 void expel_outsider(Context& context, const Address& place, std::string_view refusal) {
-  if (!names_other_cluster(refusal) || context.admission == nullptr) return;
+  if (wire::decode_join_refusal(refusal) != wire::JoinRefusal::other_cluster || context.admission == nullptr)
+    return;
   while (true) {
     const MemberId member = member_at(context, place);
     // This member is in our cluster. It has failed, and another node has its address now.

@@ -14,8 +14,6 @@ namespace hearsay::join {
 
 // Why nodes that name this cluster are not in ours; empty if they may be. A cluster without a name fits all.
 std::string other_cluster(const Config& config, std::string_view theirs);
-// Returns true if a peer refuses us for this reason.
-bool names_other_cluster(std::string_view refusal);
 
 // A datagram from this address named another cluster. Asks there if it counts as a member.
 void ask_outsider(component::Context& context, component::Introduction& introduction, const Address& place);

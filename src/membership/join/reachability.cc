@@ -89,7 +89,7 @@ void Reachability::on_packet(Context& context, const Address& from) {
   if (place == watched_.end()) return;
   place->packet = context.now.steady;
   plan_to_forget(context, *place);
-  if (!place->checked || place->fault == Link::Fault::outgoing) return;
+  if (!place->checked || place->error == Link::Fault::outgoing) return;
   // Its packets arrive again, so the way to it may work again, too.
   place->checked = false;
   place->checks_left = kChecks;
@@ -106,10 +106,10 @@ bool Reachability::judge(Context& context, Watch& watch) {
   const bool packets = lives && watch.packet != Time{} && watch.packet >= lately;
   const bool alive = std::ranges::all_of(watch.otherwise,
                                          [](OwnProbe::Answer answer) { return answer != OwnProbe::Answer::none; });
-  const auto fault = judge_link(packets, alive);
-  if (!fault) return !watch.fault;
-  if (watch.fault != fault) {
-    watch.fault = fault;
+  const auto error = judge_link(packets, alive);
+  if (!error) return !watch.error;
+  if (watch.error != error) {
+    watch.error = error;
     watch.since = watch.since == Time{} ? context.now.steady : watch.since;
     tell(context, watch, LinkChange::What::broken);
   }
@@ -160,7 +160,7 @@ Time Reachability::next_deadline() const {
 }
 
 void Reachability::end(Context& context, Place place, LinkChange::What what) {
-  if (place->fault) tell(context, *place, what);
+  if (place->error) tell(context, *place, what);
   watched_.erase(place);
 }
 
@@ -169,7 +169,7 @@ Link Reachability::describe(const table::MemberTable& members, const Watch& watc
   link.self = members.name(members.self());
   if (members.contains(watch.member)) link.member = members.name(watch.member);
   link.address = watch.address;
-  link.fault = watch.fault.value_or(Link::Fault::unheard);
+  link.fault = watch.error.value_or(Link::Fault::unheard);
   link.since = watch.since;
   link.failed_probes = watch.failed;
   link.answer = watch.otherwise[1];
@@ -185,7 +185,7 @@ void Reachability::tell(Context& context, const Watch& watch, LinkChange::What w
 std::vector<Link> Reachability::links(const table::MemberTable& members) const {
   std::vector<Link> named;
   for (const Watch& watch : watched_) {
-    if (watch.fault && members.contains(watch.member)) named.push_back(describe(members, watch));
+    if (watch.error && members.contains(watch.member)) named.push_back(describe(members, watch));
   }
   std::ranges::stable_sort(named, {}, &Link::since);
   return named;

@@ -67,13 +67,13 @@ class Reachability {
     bool checked = false;  // all checks were sent, and their time is up
     Time check = kNever;   // the next one
     Time forget = kNever;  // if it is neither probed nor heard any more
-    std::optional<Link::Fault> fault;
+    std::optional<Link::Fault> error;
     Time since{};
 
     bool doubtful() const { return failed >= kFailuresWanted; }
     template <class Archive>
     void fields(Archive& archive) {
-      archive(member, address, failed, began, otherwise, packet, asked, checks_left, checked, check, forget, fault,
+      archive(member, address, failed, began, otherwise, packet, asked, checks_left, checked, check, forget, error,
               since);
     }
   };

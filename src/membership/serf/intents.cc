@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "membership/component/ephemeral.h"
 #include "membership/component/errors.h"
 #include "membership/component/far_leave.h"
 #include "membership/component/subject.h"
@@ -52,6 +53,18 @@ void tell_everybody(Context& context, const wire::LeaveIntent& intent) {
 // If the member runs, it answers with a join intent that is later than its prune.
 void tell_pruned(Context& context, MemberId member, LamportTime pruned) {
   send_intent(context, member, {LamportTime{pruned.value + 1}, context.members.name(member), false});
+}
+
+// A peer may show a running member as leaving, because a leave had the same time as its join. Only the member can
+// end that, with a later join. If the peer is in another zone, the member never sees its table.
+void maybe_report_tie(Context& context, std::string_view name, LamportTime leave) {
+  const table::MemberTable& members = context.members;
+  if (!members.zones().is_on()) return;
+  const MemberId id = members.find(name);
+  if (!id.valid() || members.is_self(id)) return;
+  const table::Row& row = members.row(id);
+  if (table::is_up(row.verdict) && row.intent == Intent::joining && row.intent_time == leave)
+    send_intent(context, id, {leave, name});
 }
 
 // Submits the prune again, because a member must not be forgotten before all components have seen that it is down.
@@ -108,6 +121,19 @@ void tell_on(Context& context, const Origin& origin, std::string_view subject) {
 }
 
 }  // namespace
+
+// A third zone may have heard the member's last update, whose higher incarnation then undoes the leave. But that is
+// no sign of life if the member's zone has been silent since before the command.
+void Intents::renew_leaves_behind_cuts(Context& context) {
+  const table::MemberTable& members = context.members;
+  while (const auto name = returns_in_doubt_.take_due(context.now.steady)) {
+    const auto forced = forced_behind_cuts_.extract(*name);
+    const MemberId id = members.find(*name);
+    if (forced.empty() || !id.valid() || !members.is_unreachable(id)) continue;
+    if (members.zones().of(id)->cut_off_since.value_or(kNever) > forced.mapped()) continue;
+    static_cast<void>(force_leave(context, members.name(id), false));  // it cannot fail for an unreachable member
+  }
+}
 
 void Intents::repeat_forced_leaves(Context& context) {
   const table::MemberTable& members = context.members;
@@ -212,6 +238,7 @@ void Intents::on_left(Context& context, const Origin& origin, std::string_view n
   const bool tied = self.intent == Intent::joining && told.value + 1 == self.intent_time.value;
   if (tied && name == context.config.name) time.value += 2;
   take(context, origin, {name, time, Intent::leaving});
+  maybe_report_tie(context, name, LamportTime{told.value + 1});
 }
 
 LamportTime Intents::counted(const Context& context, std::string_view name, LamportTime told) {
@@ -269,8 +296,7 @@ void Intents::announce_join(Context& context) {
 }
 
 bool Intents::must_end_earlier_leave(const Context& context) const {
-  const bool has_restarted = context.config.first_incarnation > Config{}.first_incarnation;
-  return !has_joined_ && has_restarted && signed_leaves_.are_needed(context);
+  return !has_joined_ && component::has_restarted(context) && signed_leaves_.are_needed(context);
 }
 
 void Intents::announce_leave(Context& context) {
@@ -283,12 +309,13 @@ void Intents::announce_leave(Context& context) {
 }
 
 std::optional<Error> Intents::force_leave(Context& context, std::string_view name, bool prune) {
-  if (auto fault = component::not_forced(context.members, name)) return fault;
+  if (auto error = component::not_forced(context.members, name)) return error;
   const MemberId id = context.members.find(name);
   if (context.members.is_unreachable(id)) {
     Evidence command;
     command.source = Evidence::Source::command;
     component::declare_left(context, name, command);
+    forced_behind_cuts_[std::string(name)] = context.now.steady;
   }
   const Status status = table::status_of(context.members.row(id));
   if (status == Status::alive || status == Status::suspect) {
@@ -311,6 +338,7 @@ std::optional<Error> Intents::force_leave(Context& context, std::string_view nam
 
 void Intents::on_outcome(Context& context, const Outcome& outcome) {
   const auto* forget = std::get_if<table::ForgetClaim>(&outcome.claim->body);
+  if (forget != nullptr && outcome.accepted()) forced_behind_cuts_.erase(forget->name);
   if (forget != nullptr && forget->prunes && outcome.accepted()) {
     const LamportTime now{clock_->reading().value - 1};
     return remember(context, forget->name, now, kEarlyPruneKept, outcome.claim->evidence);
@@ -328,6 +356,9 @@ void Intents::on_outcome(Context& context, const Outcome& outcome) {
   }
   if (!context.members.contains(outcome.member)) return;
   const std::string_view name = context.members.name(outcome.member);
+  // If it really runs, its zone is back long before this time.
+  if (outcome.what == MemberChange::What::joined && forced_behind_cuts_.contains(name))
+    returns_in_doubt_.set(std::string(name), context.after(3 * context.config.zones.timeout));
   const auto waiting = outcome.appeared ? kept_.find(name) : kept_.end();
   if (waiting != kept_.end() && waiting->second.intent == Intent::joining)
     end_prune(context, name, waiting->second.time);
@@ -355,12 +386,17 @@ void Intents::prune(Context& context, const Outcome& outcome) {
   const auto& leave = std::get<IntentClaim>(outcome.claim->body);
   keep(context, {leave.name, leave.time, Intent::none});
   if (table::status_of(context.members.row(outcome.member)) != Status::left) return;
-  table::Claim forget{table::ForgetClaim{std::string(context.members.name(outcome.member))}, {}};
+  // The prune may be that of an earlier run. Unless it is renewed, late news of this run's join would end it.
+  const auto pruned = context.members.prunes().time_of(leave.name);
+  const bool renews =
+      pruned && leave.time.value > pruned->value + 1 && component::is_ephemeral(context.members, outcome.member);
+  table::Claim forget{table::ForgetClaim{std::string(context.members.name(outcome.member)), renews}, {}};
   forget.evidence = outcome.claim->evidence;
   context.submit(std::move(forget));
 }
 
 void Intents::on_time(Context& context) {
+  renew_leaves_behind_cuts(context);
   while (const auto due = expire_.take_due(context.now.steady)) kept_.erase(*due);
   context.members.prunes().expire(context.now.steady);
   prune_expires_ = context.members.prunes().next_deadline();

@@ -66,7 +66,9 @@ class Intents {
   void repeat_forced_leaves(component::Context& context);
   void on_outcome(component::Context& context, const component::Outcome& outcome);
   void on_time(component::Context& context);
-  Time next_deadline() const { return first_of(expire_.next_deadline(), prune_expires_); }
+  Time next_deadline() const {
+    return first_of(expire_.next_deadline(), returns_in_doubt_.next_deadline(), prune_expires_);
+  }
   std::size_t kept() const { return kept_.size(); }
   const SignedLeaves& signed_leaves() const { return signed_leaves_; }
 
@@ -92,6 +94,7 @@ class Intents {
   // Records the prune and applies it, unless the member has joined since.
   void remember(component::Context& context, std::string_view name, LamportTime time, Duration keep,
                 const Evidence& evidence);
+  void renew_leaves_behind_cuts(component::Context& context);
   void prune(component::Context& context, const component::Outcome& outcome);
   bool keep(component::Context& context, const table::IntentClaim& intent);
 
@@ -99,6 +102,9 @@ class Intents {
   SignedLeaves signed_leaves_;
   std::map<std::string, Kept, std::less<>> kept_;
   base::Timers<std::string> expire_;  // of the kept intents
+  // When this node forced each unreachable member to leave, and when it checks those that are listed again.
+  std::map<std::string, Time, std::less<>> forced_behind_cuts_;
+  base::Timers<std::string> returns_in_doubt_;
   Time prune_expires_ = kNever;
   bool has_joined_ = false;  // and announced it, since the start
 };

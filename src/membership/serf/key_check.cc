@@ -14,12 +14,7 @@ using table::MemberTable;
 
 namespace {
 
-constexpr std::string_view kRestarts = "it restarts";
-constexpr std::string_view kNotBack = "it is not back since this node restarted";
-constexpr std::string_view kJustJoined = "it has just joined";
 constexpr std::string_view kSoonForgotten = "it is ephemeral, and will soon be forgotten";
-constexpr std::string_view kKnowsMore = "it knows more members than this node";
-constexpr std::string_view kUpElsewhere = "it is up, but known only to ";
 // More names do not fit into an answer.
 constexpr std::size_t kKnownListedMax = wire::kKeysListedMax;
 
@@ -39,7 +34,7 @@ Bytes hash_of_known(const MemberTable& members, std::span<const FormerMember> mi
   for (const MemberId id : members.order()) {
     if (!has_left(members, id)) add(members.name(id));
   }
-  for (const FormerMember& one : missed) add(one.name);
+  for (const FormerMember& former : missed) add(former.name);
   Bytes hash;
   base::ByteWriter(hash).u64(sum);
   return hash;
@@ -52,42 +47,58 @@ void list_known(const MemberTable& members, std::span<const FormerMember> missed
   const auto add = [](std::vector<std::string>& names, std::string_view name) {
     if (names.size() < kKnownListedMax) names.emplace_back(name);
   };
-  for (const FormerMember& one : missed) add(standing.down, one.name);
+  for (const FormerMember& former : missed) add(standing.down, former.name);
   for (const MemberId id : known)
     add(table::is_up(members.row(id).verdict) ? standing.up : standing.down, members.name(id));
   standing.known = static_cast<std::uint32_t>(known.size() + missed.size());
 }
 
-std::string reason_for_silence(const Context& context, std::string_view name) {
+PolledAnswer silent_answer(std::string_view member, KeySilence silence, std::string_view message) {
+  return {{{}, std::string(member), KeyAnswer::Result::silent, std::string(message), {}}, silence};
+}
+
+PolledAnswer explain_silence(const Context& context, std::string_view name) {
   const MemberId id = context.members.find(name);
-  if (!id.valid()) return std::string(kNoKeyAnswer);
-  if (context.members.is_unreachable(id) && component::is_ephemeral(context.members, id))
-    return std::string(kSoonForgotten);
-  if (context.members.is_unreachable(id)) return "its zone " + context.members.zones().of(id)->name + " is cut off";
-  if (const auto excuse = context.members.describe(id).excuse)
-    return std::string(excuse->restarts ? kRestarts : "its process is paused");
+  if (!id.valid()) return silent_answer(name);
+  if (context.members.is_unreachable(id)) {
+    if (component::is_ephemeral(context.members, id)) return silent_answer(name, KeySilence::brief, kSoonForgotten);
+    return silent_answer(name, KeySilence::lasting,
+                         "its zone " + context.members.zones().of(id)->name + " is cut off");
+  }
+  if (const auto excuse = context.members.describe(id).excuse) {
+    return excuse->restarts ? silent_answer(name, KeySilence::brief, "it restarts")
+                            : silent_answer(name, KeySilence::lasting, "its process is paused");
+  }
   if (context.config.family == Family::heartbeat)
-    return "no answer came; in the heartbeat protocol, hearsay 0.3 and older never answer";
-  return std::string(kNoKeyAnswer);
+    return silent_answer(name, KeySilence::lasting,
+                         "no answer came; in the heartbeat protocol, hearsay 0.3 and older never answer");
+  return silent_answer(name);
 }
 
 void add_absent(const Context& context, std::span<const FormerMember> missed, const KeyStandings& standings,
                 KeyAnswers& answers) {
   const MemberTable& members = context.members;
-  const auto add = [&answers](std::string_view name, std::string_view why) {
-    if (!answers.contains(name))
-      answers.emplace(name, KeyAnswer{{}, std::string(name), KeyAnswer::Result::silent, std::string(why), {}});
+  const auto add = [&answers](std::string_view name, KeySilence silence, std::string_view why) {
+    if (!answers.contains(name)) answers.emplace(name, silent_answer(name, silence, why));
   };
   for (const MemberId id : members.order()) {
     if (has_left(members, id)) continue;
-    const std::string_view why_down = component::is_ephemeral(members, id) ? kSoonForgotten : "it has failed";
-    add(members.name(id), table::is_up(members.row(id).verdict) ? kJustJoined : why_down);
+    if (table::is_up(members.row(id).verdict)) {
+      add(members.name(id), KeySilence::brief, "it has just joined");
+    } else if (component::is_ephemeral(members, id)) {
+      add(members.name(id), KeySilence::brief, kSoonForgotten);
+    } else {
+      add(members.name(id), KeySilence::lasting, "it has failed");
+    }
   }
-  for (const FormerMember& one : missed) add(one.name, kNotBack);
+  for (const FormerMember& former : missed)
+    add(former.name, KeySilence::brief, "it is not back since this node restarted");
   for (const auto& [witness, standing] : standings) {
-    for (const std::string& name : standing.up) add(name, std::string(kUpElsewhere) + witness);
+    for (const std::string& name : standing.up)
+      add(name, KeySilence::brief, "it is up, but known only to " + witness);
     for (const std::string& name : standing.down) {
-      if (!has_left(members, members.find(name))) add(name, "it is down, and known only to " + witness);
+      if (!has_left(members, members.find(name)))
+        add(name, KeySilence::lasting, "it is down, and known only to " + witness);
     }
   }
 }
@@ -96,16 +107,9 @@ KeyAnswers with_doubts(const MemberTable& members, const KeyStandings& standings
   const std::size_t known = answers.size() + members.count(Status::left);
   for (const auto& [witness, standing] : standings) {
     if (standing.known > known)
-      answers[witness] = {{}, witness, KeyAnswer::Result::silent, std::string(kKnowsMore), {}};
+      answers[witness] = silent_answer(witness, KeySilence::brief, "it knows more members than this node");
   }
   return answers;
-}
-
-bool is_expected_soon(const KeyAnswer& answer) {
-  const std::string& why = answer.message;
-  return answer.result == KeyAnswer::Result::silent &&
-         (why == kRestarts || why == kNotBack || why == kJustJoined || why == kKnowsMore || why == kSoonForgotten ||
-          why.starts_with(kUpElsewhere));
 }
 
 std::optional<KeyRival> find_rival(std::string_view self, wire::KeyTurn own, const KeyStandings& standings) {

@@ -5,10 +5,12 @@
 // wire::KeyStanding to the answer. Serf agents and older hearsay nodes only list their keys.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "hearsay/node.h"
@@ -17,11 +19,23 @@
 
 namespace hearsay::serf {
 
-// Both by the name of the member.
-using KeyAnswers = std::map<std::string, KeyAnswer, std::less<>>;
-using KeyStandings = std::map<std::string, wire::KeyStanding, std::less<>>;
+// What is known about a member that has not answered.
+enum class KeySilence : std::uint8_t {
+  lasting,      // there is a reason, and waiting will probably not help
+  brief,        // it restarts, has just joined, or will soon be forgotten
+  unexplained,  // the message gives no reason
+};
+// KeyAnswer::message is only for people. Decisions use `silence`, which counts while the result is `silent`.
+struct PolledAnswer : KeyAnswer {
+  KeySilence silence = KeySilence::lasting;
+  bool is_silent(KeySilence kind) const { return result == Result::silent && silence == kind; }
+};
+PolledAnswer silent_answer(std::string_view member, KeySilence silence = KeySilence::unexplained,
+                           std::string_view message = "no answer came");
 
-inline constexpr std::string_view kNoKeyAnswer = "no answer came";
+// Both by the name of the member.
+using KeyAnswers = std::map<std::string, PolledAnswer, std::less<>>;
+using KeyStandings = std::map<std::string, wire::KeyStanding, std::less<>>;
 
 // Whether the answer to a list query says which keys the member has.
 inline bool tells_keys(const KeyAnswer& answer) {
@@ -34,7 +48,7 @@ std::vector<std::string> with_reasons(const KeyAnswers& answers, Suits suits) {
   std::vector<std::string> names;
   for (const auto& [name, answer] : answers) {
     if (!suits(answer)) continue;
-    const bool known = !answer.message.empty() && answer.message != kNoKeyAnswer;
+    const bool known = !answer.message.empty() && !answer.is_silent(KeySilence::unexplained);
     names.push_back(name + (known ? " (" + answer.message + ")" : ""));
   }
   return names;
@@ -48,7 +62,7 @@ void list_known(const table::MemberTable& members, std::span<const FormerMember>
                 wire::KeyStanding& standing);
 
 // What is known about a member that was asked and has not answered.
-std::string reason_for_silence(const component::Context& context, std::string_view name);
+PolledAnswer explain_silence(const component::Context& context, std::string_view name);
 
 // Adds a silent answer, with the reason, for each member that is known here or to another member and was not asked.
 void add_absent(const component::Context& context, std::span<const FormerMember> missed,
@@ -56,8 +70,6 @@ void add_absent(const component::Context& context, std::span<const FormerMember>
 // In a large cluster not all names fit into an answer. A member that knows further ones stands for them in the
 // result, as a silent one. Use it to judge a step, but not to choose who is asked: that member has answered.
 KeyAnswers with_doubts(const table::MemberTable& members, const KeyStandings& standings, KeyAnswers answers);
-// Whether a silent member will probably answer soon, because it restarts or has just joined, or will be forgotten.
-bool is_expected_soon(const KeyAnswer& answer);
 
 // Two members must not change keys at the same time. The one that has come further keeps its turn, and among equals
 // the one with the lower name.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "wire/refusal.h"
+
 namespace hearsay::serf {
 
 using component::Context;
@@ -28,7 +30,7 @@ void KeyPoll::begin(Context& context, KeyStep step, Self self, const KeyAnswers*
       if (checked != nullptr && !(checked->contains(name) && tells_keys(checked->at(name)))) continue;
       ++silent_;
     }
-    result_.answers.emplace(name, KeyAnswer{{}, name, Said::silent, std::string(kNoKeyAnswer), {}});
+    result_.answers.emplace(name, silent_answer(name));
   }
   if (self == Self::first) return ask_self(context);
   ask_others(context);
@@ -58,7 +60,8 @@ void KeyPoll::on_own_keys(Context& context) {
   if (self_ == Self::last) return end();
   if (own.result == Said::done) return ask_others(context);
   for (auto& [name, answer] : result_.answers) {
-    if (answer.result == Said::silent) answer.message = "not asked, because it failed here";
+    if (answer.result == Said::silent)
+      answer = silent_answer(name, KeySilence::lasting, "not asked, because it failed here");
   }
   end();
 }
@@ -131,7 +134,8 @@ void KeyPoll::on_message(Context& context, const Origin& origin, const wire::Que
     answer.message = std::string("its answer cannot be read: ") + wire::name_of(read.error());
   } else {
     if (read->standing) queries_->learn(context, origin, read->standing->clock);
-    if (!read->result && read->message.ends_with(kAskAgain) && repeat_soon(context)) return;
+    const bool is_too_old = !read->result && wire::decode_key_refusal(read->message) == wire::KeyRefusal::old_query;
+    if (is_too_old && repeat_soon(context)) return;
     take(answer, *std::move(read));
   }
   if (--silent_ == 0) on_others_done(context);
@@ -158,7 +162,7 @@ void KeyPoll::on_time(Context& context) {
 
 void KeyPoll::on_others_done(Context& context) {
   for (auto& [name, answer] : result_.answers) {
-    if (answer.result == Said::silent) answer.message = reason_for_silence(context, name);
+    if (answer.result == Said::silent) answer = explain_silence(context, name);
   }
   if (self_ == Self::last) return ask_self(context);
   end();

@@ -51,7 +51,8 @@ std::optional<Error> error_in(const KeyAnswers& answers) {
 
 }  // namespace
 
-std::optional<Error> KeyRounds::fault_of(const Context& context, const ManageKeys& command, bool rotates) const {
+std::optional<Error> KeyRounds::validate_command(const Context& context, const ManageKeys& command,
+                                                 bool rotates) const {
   if (run_) {
     return Error{Errc::wrong_state,
                  std::string("another key command is running (") +
@@ -84,8 +85,8 @@ std::optional<Error> KeyRounds::fault_of(const Context& context, const ManageKey
 }
 
 void KeyRounds::start(Context& context, const ManageKeys& command, bool rotates) {
-  if (auto fault = fault_of(context, command, rotates)) {
-    context.out.notify({context.now, CommandDone{command.id, 0, std::move(fault)}});
+  if (auto error = validate_command(context, command, rotates)) {
+    context.out.notify({context.now, CommandDone{command.id, 0, std::move(error)}});
     return;
   }
   run_ = Run{command, rotates, context.after(kKeyPatience)};
@@ -177,14 +178,7 @@ void KeyRounds::on_checked(Context& context, KeyAnswers answers, const KeyStandi
   KeyAnswers judged = with_doubts(context.members, standings, answers);
   // A member that has done the last step may go down afterwards.
   if (!step) std::erase_if(judged, [&](const auto& entry) { return run.finished.contains(entry.first); });
-  std::size_t unknown = 0;
-  std::size_t expected = 0;
-  for (const auto& [name, answer] : judged) {
-    unknown += tells_keys(answer) ? 0u : 1u;
-    expected += is_expected_soon(answer) ? 1u : 0u;
-  }
-  const bool waiting_helps = command.force ? run.rotates : expected == unknown;
-  if (expected > 0 && waiting_helps && wait(context)) return;
+  if (is_worth_waiting(judged) && wait(context)) return;
   if (auto error = unsafe_key_change(step.value_or(KeyStep{}), judged); error && !command.force)
     return end(context, 0, std::move(error));
 
@@ -193,24 +187,44 @@ void KeyRounds::on_checked(Context& context, KeyAnswers answers, const KeyStandi
     if (!standing.saves) run.unsaved.insert(name);
   }
   name_left_out(context, step.value_or(KeyStep{KeyAction::use, command.key}), judged);
-  if (!step) {
-    RotateKeys::Answer answer;
-    for (const auto& [name, one] : judged) {
-      if (!tells_keys(one)) answer.left_out.push_back({name, one.message});
-    }
-    return end(context, 0, std::nullopt, std::move(answer));
+  if (!step) return end_rotation(context, judged);
+  begin_change(context, *step);
+}
+
+bool KeyRounds::is_worth_waiting(const KeyAnswers& judged) const {
+  std::size_t unknown = 0;
+  std::size_t expected = 0;
+  for (const auto& [name, answer] : judged) {
+    unknown += tells_keys(answer) ? 0u : 1u;
+    expected += answer.is_silent(KeySilence::brief) ? 1u : 0u;
   }
+  if (expected == 0) return false;
+  // Without force, one member that stays silent makes the command fail anyway. A forced rotation waits in order to
+  // leave out as few members as possible.
+  return run_->command.force ? run_->rotates : expected == unknown;
+}
+
+void KeyRounds::end_rotation(Context& context, const KeyAnswers& judged) {
+  RotateKeys::Answer answer;
+  for (const auto& [name, reply] : judged) {
+    if (!tells_keys(reply)) answer.left_out.push_back({name, reply.message});
+  }
+  end(context, 0, std::nullopt, std::move(answer));
+}
+
+void KeyRounds::begin_change(Context& context, const KeyStep& step) {
+  Run& run = *run_;
   if (++run.changes > kRotationChangesMax) {
     return end(context, 0,
                Error{Errc::timed_out, "members keep appearing with other keys",
                      "`hearsay keys list` shows who holds what"});
   }
-  if (!command.force) run.waits_until = context.after(kKeyPatience);
+  if (!run.command.force) run.waits_until = context.after(kKeyPatience);
   keys_->set_turn(KeyTurn::changing);
   // A forced step that cuts members off comes last here, so that they can still read the query and answer it.
   const bool cuts_off =
-      std::ranges::any_of(run.checked, [&](const auto& entry) { return is_cut_off_by(*step, entry.second); });
-  poll_.begin(context, *step, cuts_off ? KeyPoll::Self::last : KeyPoll::Self::first, &run.checked);
+      std::ranges::any_of(run.checked, [&](const auto& entry) { return is_cut_off_by(step, entry.second); });
+  poll_.begin(context, step, cuts_off ? KeyPoll::Self::last : KeyPoll::Self::first, &run.checked);
 }
 
 void KeyRounds::name_left_out(Context& context, const KeyStep& step, const KeyAnswers& judged) {
@@ -244,13 +258,13 @@ void KeyRounds::on_asked(Context& context, const KeyStep& step, KeyAnswers answe
     for (const MemberId id : context.members.order()) {
       const std::string name(context.members.name(id));
       if (!run.checked.contains(name) && table::status_of(context.members.row(id)) != Status::left)
-        answers.emplace(name, KeyAnswer{{}, name, Said::silent, "it joined during the change", {}});
+        answers.emplace(name, silent_answer(name, KeySilence::lasting, "it joined during the change"));
     }
   }
   auto error = error_in(answers);
   const auto done = static_cast<std::uint32_t>(count_of(answers, Said::done));
   for (const auto& [name, answer] : run.checked) {
-    if (!tells_keys(answer)) answers.emplace(name, KeyAnswer{{}, name, Said::silent, answer.message, {}});
+    if (!tells_keys(answer)) answers.emplace(name, silent_answer(name, answer.silence, answer.message));
   }
   run.finished.clear();
   std::vector<KeyAnswer> all;
@@ -260,7 +274,7 @@ void KeyRounds::on_asked(Context& context, const KeyStep& step, KeyAnswers answe
       if (run.unsaved.contains(name)) answer.message = kUnsaved;
     }
     answer.id = run.command.id;
-    all.push_back(std::move(answer));
+    all.push_back(static_cast<KeyAnswer&&>(answer));
   }
   if (!run.rotates) {
     for (KeyAnswer& answer : all) context.out.notify({context.now, std::move(answer)});

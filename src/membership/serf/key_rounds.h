@@ -7,10 +7,9 @@
 // Members can talk as long as each has the keys that the others encrypt with. Three rules keep it so
 // (docs/decisions/0055):
 // 1. A change needs the keys of every known member (serf/key_check). A forced one names the others before it
-// begins.
+//    begins.
 // 2. From its first check to its end, a command shows in this node's answers to other checks. So of two commands
-// that
-//    overlap, at least one sees the other, and they take turns.
+//    that overlap, at least one sees the other, and they take turns.
 // 3. This node saves a change before it asks the others. If it then crashes while its query is still on the way,
 //    later checks find the change here.
 #pragma once
@@ -74,7 +73,8 @@ class KeyRounds {
     }
   };
 
-  std::optional<Error> fault_of(const component::Context& context, const ManageKeys& command, bool rotates) const;
+  std::optional<Error> validate_command(const component::Context& context, const ManageKeys& command,
+                                        bool rotates) const;
   void start(component::Context& context, const ManageKeys& command, bool rotates);
   void note_known(const component::Context& context, MemberId member);
   // Handles the end of polls, until one has to be waited for.
@@ -83,6 +83,9 @@ class KeyRounds {
   // Plans another check. Returns false if the command has waited long enough.
   bool wait(const component::Context& context);
   void on_checked(component::Context& context, KeyAnswers answers, const KeyStandings& standings);
+  bool is_worth_waiting(const KeyAnswers& judged) const;
+  void end_rotation(component::Context& context, const KeyAnswers& judged);
+  void begin_change(component::Context& context, const KeyStep& step);
   void name_left_out(component::Context& context, const KeyStep& step, const KeyAnswers& judged);
   void on_asked(component::Context& context, const KeyStep& step, KeyAnswers answers);
   void end(component::Context& context, std::uint32_t value, std::optional<Error> error, std::any answer = {});

@@ -20,10 +20,12 @@ const Bytes kKeyB = counting_key(32, 2);
 const std::string kTextA = base::to_base64(kKeyA);
 const std::string kTextB = base::to_base64(kKeyB);
 
-KeyAnswer holds(std::vector<std::string> keys) { return {{}, "", KeyAnswer::Result::done, "", std::move(keys)}; }
+PolledAnswer holds(std::vector<std::string> keys) {
+  return {{{}, "", KeyAnswer::Result::done, "", std::move(keys)}};
+}
 
 TEST(KeyRounds, a_step_is_unsafe_while_somebody_could_not_follow) {
-  const KeyAnswer silent;
+  const PolledAnswer silent;
   struct Row {
     KeyAction action;
     KeyAnswers answers;

@@ -4,6 +4,8 @@
 
 #include "base/base64.h"
 #include "membership/serf/key_check.h"
+#include "wire/encoded.h"
+#include "wire/refusal.h"
 
 namespace hearsay::serf {
 
@@ -21,13 +23,6 @@ constexpr std::pair<KeyAction, std::string_view> kQueries[] = {{KeyAction::list,
                                                                {KeyAction::remove, "_serf_remove-key"}};
 
 KeyResponse refused(std::string why) { return {false, std::move(why), {}, {}}; }
-
-Bytes encoded(const KeyResponse& response) {
-  Bytes payload;
-  base::ByteWriter writer(payload);
-  wire::encode(writer, response);
-  return payload;
-}
 
 }  // namespace
 
@@ -104,7 +99,7 @@ void Keys::on_query(Context& context, const Origin& origin, const Asker& asker, 
 
 void Keys::refuse_old(Context& context, const Asker& asker, KeyAction action) {
   context.counters.add(Count::dropped_replays);
-  KeyResponse response = refused("this node has started or changed its keys since: " + std::string(kAskAgain));
+  KeyResponse response = refused(wire::old_query_refusal());
   response.standing = wire::KeyStanding{queries_->reading()};
   answer(context, {action, {}, asker}, std::move(response));
 }
@@ -151,15 +146,15 @@ void Keys::advance(Context& context) {
   }
 }
 
-void Keys::on_reply(Context& context, CallId call, const std::string& fault) {
+void Keys::on_reply(Context& context, CallId call, const std::string& error) {
   if (call_ == CallId{} || call != call_) return;
   call_ = {};
   const Change change = std::move(waiting_.front());
   waiting_.pop_front();
-  if (fault.empty()) {
+  if (error.empty()) {
     commit(context, change, std::move(planned_));
   } else {
-    answer(context, change, refused("the keyring cannot be saved: " + fault));
+    answer(context, change, refused("the keyring cannot be saved: " + error));
   }
   advance(context);
 }
@@ -179,7 +174,7 @@ void Keys::answer(Context& context, const Change& change, KeyResponse response) 
     return;
   }
   if (context.now.steady > change.asker->deadline) return;  // the disk was too slow, and the query has ended
-  queries_->answer(context, *change.asker, 0, encoded(response));
+  queries_->answer(context, *change.asker, 0, wire::encoded(response));
 }
 
 KeyResponse Keys::listed(const Context& context, const Change& change) const {
@@ -187,7 +182,9 @@ KeyResponse Keys::listed(const Context& context, const Change& change) const {
   if (held.empty()) return refused("Keyring is empty (encryption not enabled)");
   KeyResponse response{true, {}, {}, base::to_base64(held.front())};
   for (const Bytes& key : held) response.keys.push_back(base::to_base64(key));
-  const auto fits = [&] { return !change.asker || queries_->fits(context, *change.asker, encoded(response)); };
+  const auto fits = [&] {
+    return !change.asker || queries_->fits(context, *change.asker, wire::encoded(response));
+  };
   if (!change.key.empty()) {
     response.standing = wire::KeyStanding{queries_->reading(), turn_, context.config.crypto.save_keys};
     wire::KeyStanding& standing = *response.standing;

@@ -27,9 +27,6 @@ namespace hearsay::serf {
 // The most changes that may wait for the disk.
 inline constexpr std::size_t kKeyChangesMax = 16;
 
-// The end of a refusal that only concerns the query's time.
-inline constexpr std::string_view kAskAgain = "ask again";
-
 // The name of Serf's query for each action, and the reverse; none if it is no key query.
 std::string_view key_query_name(KeyAction action);
 std::optional<KeyAction> key_action_of(std::string_view query);
@@ -50,7 +47,7 @@ class Keys {
                 KeyAction action, ByteView payload);
   // Refuses a query that may be older than this node, or is older than the latest change.
   void refuse_old(component::Context& context, const component::Asker& asker, KeyAction action);
-  void on_reply(component::Context& context, CallId call, const std::string& fault);
+  void on_reply(component::Context& context, CallId call, const std::string& error);
 
   // A change by our own application. take_own() returns the answer, at once or after on_reply(). Of several
   // changes, only the last one is answered.

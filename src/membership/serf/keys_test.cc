@@ -87,9 +87,9 @@ class KeysTest : public tests::ComponentFixture {
     auto now_context = context();
     tested.on_query(now_context, origin, asker, action, payload);
   }
-  void reply(CallId call, const std::string& fault = {}) {
+  void reply(CallId call, const std::string& error = {}) {
     auto now_context = context();
-    tested.on_reply(now_context, call, fault);
+    tested.on_reply(now_context, call, error);
   }
   // Returns the answers in the outbox with their complete sizes, and empties it.
   struct Told {

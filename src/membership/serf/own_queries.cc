@@ -1,5 +1,6 @@
 #include "membership/serf/own_queries.h"
 
+#include "base/types/serf_status.h"
 #include "membership/serf/key_check.h"
 #include "wire/serf_query.h"
 
@@ -8,26 +9,6 @@ namespace hearsay::serf {
 using component::Asker;
 using component::Context;
 using component::Origin;
-
-namespace {
-
-// Serf's MemberStatus.
-std::uint8_t serf_status(Status status) {
-  switch (status) {
-    case Status::alive:
-    case Status::suspect:
-      return 1;
-    case Status::leaving:
-      return 2;
-    case Status::left:
-      return 3;
-    case Status::failed:
-      return 4;
-  }
-  return 0;
-}
-
-}  // namespace
 
 void OwnQueries::on_query(Context& context, const Origin& origin, const Asker& asker, const wire::Query& query) {
   if (query.name == component::kConflictQuery) return answer_conflict(context, asker, as_text(query.payload));
@@ -74,7 +55,7 @@ void OwnQueries::answer_conflict(Context& context, const Asker& asker, std::stri
                                  context.members.addr(id),
                                  row.port,
                                  wire::decode_tags(context.members.meta(id)),
-                                 serf_status(table::status_of(row)),
+                                 serf_status_number(table::status_of(row)),
                                  row.versions};
     wire::encode(writer, known);
   } else {

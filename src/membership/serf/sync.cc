@@ -44,7 +44,7 @@ void Sync::write(Context& context, Bytes& out) {
     if (table::is_leaving_or_left(row)) state.left_members.push_back(context.members.name(id));
   }
   if (missed_ != nullptr) {
-    for (const FormerMember& one : *missed_) state.status_times.push_back({one.name, {}});
+    for (const FormerMember& former : *missed_) state.status_times.push_back({former.name, {}});
   }
   state.events = services_->events().for_push_pull(context);
   base::ByteWriter writer(out);

@@ -77,10 +77,10 @@ void Correct::expect_hearing(Context& context, MemberId member) {
 }
 
 void Correct::on_time(Context& context) {
-  std::erase_if(unheard_, [&](const Unheard& one) {
-    if (!context.members.contains(one.member)) return true;
-    const auto& row = context.members.row(one.member);
-    const bool spoke = row.verdict == table::Verdict::alive && row.incarnation > one.held.value;
+  std::erase_if(unheard_, [&](const Unheard& unheard) {
+    if (!context.members.contains(unheard.member)) return true;
+    const auto& row = context.members.row(unheard.member);
+    const bool spoke = row.verdict == table::Verdict::alive && row.incarnation > unheard.held.value;
     return spoke || row.verdict == table::Verdict::left;
   });
   // Nodes ask in different orders, so together they soon reach every member. One refutation is gossiped to all.

@@ -33,30 +33,31 @@ bool RollCall::on_message(Context& context, const component::Origin& origin, con
   return true;
 }
 
-bool RollCall::call(Context& context, SeqNo seq, Called& one) {
-  if (!context.members.contains(one.member) || !table::is_up(context.members.self_row().verdict)) return false;
-  const table::Row& row = context.members.row(one.member);
-  if (!table::is_up(row.verdict) || row.incarnation != one.incarnation.value || row.last_contact >= one.since)
+bool RollCall::call(Context& context, SeqNo seq, Called& called) {
+  if (!context.members.contains(called.member) || !table::is_up(context.members.self_row().verdict)) return false;
+  const table::Row& row = context.members.row(called.member);
+  if (!table::is_up(row.verdict) || row.incarnation != called.incarnation.value || row.last_contact >= called.since)
     return false;
-  const std::string_view name = context.members.name(one.member);
+  const std::string_view name = context.members.name(called.member);
   const Duration timeout = context.config.swim.probe_timeout;
-  if (one.pings < std::max<std::int64_t>(kCallsMin, context.config.crash.silence_max / timeout)) {
-    ++one.pings;
-    context.out.send_bare(component::direct_peer(context.members, one.member), component::ping(context, seq, name));
+  if (called.pings < std::max<std::int64_t>(kCallsMin, context.config.crash.silence_max / timeout)) {
+    ++called.pings;
+    context.out.send_bare(component::direct_peer(context.members, called.member),
+                          component::ping(context, seq, name));
     return true;
   }
-  table::Claim claim{table::DeadClaim{name, one.incarnation, context.config.name}, {}};
+  table::Claim claim{table::DeadClaim{name, called.incarnation, context.config.name}, {}};
   claim.evidence.source = Evidence::Source::own_probe;
-  claim.evidence.direct_probes = static_cast<std::uint8_t>(std::min(one.pings, 255u));
+  claim.evidence.direct_probes = static_cast<std::uint8_t>(std::min(called.pings, 255u));
   claim.evidence.accuser = context.config.name;
-  claim.evidence.silent_for = context.now.steady - one.since;
+  claim.evidence.silent_for = context.now.steady - called.since;
   context.submit(std::move(claim));
   return false;
 }
 
 void RollCall::on_time(Context& context) {
-  for (auto one = called_.begin(); one != called_.end();)
-    one = call(context, one->first, one->second) ? std::next(one) : called_.erase(one);
+  for (auto called = called_.begin(); called != called_.end();)
+    called = call(context, called->first, called->second) ? std::next(called) : called_.erase(called);
   context.members.zones().calls_roll = !called_.empty();
   round_ = called_.empty() ? kNever : context.after(context.config.swim.probe_timeout);
 }

@@ -40,7 +40,7 @@ class RollCall {
     }
   };
   // Pings the member again, or decides. Returns false if its check is over.
-  static bool call(component::Context& context, SeqNo seq, Called& one);
+  static bool call(component::Context& context, SeqNo seq, Called& called);
 
   SeqNo seq_;
   std::map<SeqNo, Called> called_;

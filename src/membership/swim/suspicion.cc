@@ -58,10 +58,12 @@ void Suspicion::on_outcome(component::Context& context, const Outcome& outcome) 
   }
 }
 
-void Suspicion::on_pause(Duration length) {
+void Suspicion::on_pause(Time now, Duration length) {
   for (auto& [member, started] : started_) {
-    started.at += length;
-    expiry_.set(member, later(expiry_.at(member), length));
+    // An accusation that has waited in the socket has lost no time.
+    const Duration lost = std::clamp(now - started.at, Duration{}, length);
+    started.at += lost;
+    expiry_.set(member, later(expiry_.at(member), lost));
   }
 }
 

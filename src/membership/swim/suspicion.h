@@ -1,6 +1,6 @@
 // How long a suspect has to refute (SWIM section 4.2, Lifeguard section IV.B, memberlist suspicion.go).
 //
-// A suspicion starts with a long timeout. Each independent accuser shortens it: if nobody else confirms, the fault
+// A suspicion starts with a long timeout. Each independent accuser shortens it: if nobody else confirms, the error
 // is probably on the accuser's side. When the time is up, the member is declared dead.
 #pragma once
 
@@ -23,7 +23,7 @@ class Suspicion {
 
   void on_outcome(component::Context& context, const component::Outcome& outcome);
   // This process was paused for `length`. Suspects get that much more time, as refutations may be on their way.
-  void on_pause(Duration length);
+  void on_pause(Time now, Duration length);
   void on_time(component::Context& context);
   Time next_deadline() const { return expiry_.next_deadline(); }
   std::size_t running() const { return expiry_.size(); }

@@ -210,9 +210,15 @@ TEST_F(SuspicionTest, an_intent_about_a_suspect_does_not_restart_its_timer) {
   EXPECT_EQ(left(), seconds(14));
 }
 
+TEST_F(SuspicionTest, an_accusation_that_is_read_after_a_pause_gets_no_more_time) {
+  accuse("n3");
+  suspicion.on_pause(steady, seconds(3600));
+  EXPECT_EQ(left(), seconds(24));
+}
+
 TEST_F(SuspicionTest, a_pause_of_ours_gives_suspects_that_much_more_time) {
   accuse("n3");
-  suspicion.on_pause(seconds(7));
+  suspicion.on_pause(steady + seconds(7), seconds(7));
   EXPECT_EQ(left(), seconds(31));
   steady += seconds(7);
   accuse("n4");

@@ -45,42 +45,42 @@ struct AsNumbers {
 
   template <class... Field>
   void all(Field&... fields) {
-    (one(fields), ...);
+    (field(fields), ...);
   }
   template <class T>
   requires std::is_scalar_v<T>
-  void one(T& value) { value = static_cast<T>(number(static_cast<std::uint64_t>(value))); }
-  void one(Duration& duration) {
+  void field(T& value) { value = static_cast<T>(number(static_cast<std::uint64_t>(value))); }
+  void field(Duration& duration) {
     auto count = duration.count();
-    one(count);
+    field(count);
     duration = Duration(count);
   }
   template <class Clock>
-  void one(std::chrono::time_point<Clock, Duration>& time) {
+  void field(std::chrono::time_point<Clock, Duration>& time) {
     Duration since = time.time_since_epoch();
-    one(since);
+    field(since);
     time = std::chrono::time_point<Clock, Duration>(since);
   }
-  void one(Address& address) {
+  void field(Address& address) {
     all(address.ip_bytes, address.port, address.scope);
-    for (std::size_t i = 0; i < address.ip_bytes && i < address.ip.size(); ++i) one(address.ip[i]);
+    for (std::size_t i = 0; i < address.ip_bytes && i < address.ip.size(); ++i) field(address.ip[i]);
   }
-  void one(Excuse& excuse) {
+  void field(Excuse& excuse) {
     auto& [restarts, until] = excuse;
     all(restarts, until);
   }
   template <class T>
-  void one(std::optional<T>& value) {
+  void field(std::optional<T>& value) {
     if (number(std::uint64_t{value.has_value()}) == 0) return;
     if (!value) value = T{};
-    one(*value);
+    field(*value);
   }
-  void one(std::string& text) { list(text); }
-  void one(std::vector<std::string>& texts) { list(texts); }
+  void field(std::string& text) { list(text); }
+  void field(std::vector<std::string>& texts) { list(texts); }
   template <class List>
   void list(List& items) {
     items.resize(number(items.size()));
-    for (auto& item : items) one(item);
+    for (auto& item : items) field(item);
   }
 };
 
@@ -125,7 +125,7 @@ Notice unpack_change(const Bytes& packed) {
 std::string packed_name(const Bytes& packed) {
   AsNumbers<UnpackNumber> unpacker{{packed.data()}};
   std::string name;
-  unpacker.one(name);
+  unpacker.field(name);
   return name;
 }
 

@@ -118,10 +118,10 @@ TEST(History, every_other_field_is_kept) {
   History history(1u << 20);
   history.add({}, made);
   const auto notices = history.all();
-  const auto fields = [](const MemberChange& one) {
-    const Member& m = one.member;
-    const Evidence& e = one.evidence;
-    return std::tuple(one.what, m.name, m.address, m.address.scope, m.status, m.incarnation, m.intent_time,
+  const auto fields = [](const MemberChange& change) {
+    const Member& m = change.member;
+    const Evidence& e = change.evidence;
+    return std::tuple(change.what, m.name, m.address, m.address.scope, m.status, m.incarnation, m.intent_time,
                       m.versions, m.status_since, m.last_contact, m.excuse.value().restarts, m.excuse.value().until,
                       m.life, m.is_self, m.zone, m.unreachable_since, e.source, e.accuser, e.confirmers,
                       e.heard_from, e.direct_probes, e.indirect_probes, e.helpers, e.nacks, e.stream_probe_failed,

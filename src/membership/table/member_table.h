@@ -11,6 +11,7 @@
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <functional>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -215,7 +216,16 @@ class MemberTable {
   Outcome apply(Now now, const Claim& claim, const NewLifeClaim& life);
   Outcome apply(Now now, const Claim& claim, const ForgetClaim& forget);
 
+  // The steps for an AliveClaim.
+  bool is_well_formed(const Claim& claim, const AliveClaim& alive) const;
+  Outcome apply_to_unknown(Now now, const Claim& claim, const AliveClaim& alive);
+  AddressRuling judge_claimed_address(Time now, const Claim& claim, const AliveClaim& alive, MemberId id) const;
+  std::optional<Outcome::Kind> maybe_reject(const AliveClaim& alive, Row& row, AddressRuling address,
+                                            bool same_facts);
+  Outcome accept_alive(Now now, const Claim& claim, const AliveClaim& alive, MemberId known, AddressRuling address,
+                       bool same_facts);
   Outcome appear(Now now, const Claim& claim, const AliveClaim& alive);
+
   Outcome outcome(Outcome::Kind kind, const Claim& claim, MemberId id) const;
   // Refuses the claim because of its incarnation.
   Outcome absurd(const Claim& claim, MemberId id) const;

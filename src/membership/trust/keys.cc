@@ -16,8 +16,8 @@ Bytes facts_of(const Address& address, ByteView meta) {
 
 }  // namespace
 
-std::optional<wire::Application> read_application(const IdentityCrypto& crypto, ByteView bytes) {
-  const auto read = wire::decode_application(bytes);
+std::optional<wire::CertificateRequest> read_application(const IdentityCrypto& crypto, ByteView bytes) {
+  const auto read = wire::decode_certificate_request(bytes);
   if (!read || !is_signed_by(crypto, read->keys.signing, Purpose::application, {}, bytes)) return std::nullopt;
   return *read;
 }
@@ -59,10 +59,11 @@ Result<const Entry*, Refusal> Keys::issue(Record record) {
 void Keys::drop_obsolete() {
   records.drop_obsolete(own_id());
   transport.drop_obsolete();
+  std::erase_if(departed, [this](KeyId key) { return records.holder(key) == nullptr; });
 }
 
 Bytes Keys::application(const std::string& name) const {
-  return with_signature(Purpose::application, {}, wire::unsigned_bytes(wire::Application{name, own_}));
+  return with_signature(Purpose::application, {}, wire::unsigned_bytes(wire::CertificateRequest{name, own_}));
 }
 
 KeyId Keys::key_of(std::string_view name, ByteView meta) const {

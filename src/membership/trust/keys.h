@@ -25,7 +25,7 @@ struct SecretKeys {
 };
 
 // None: it is not signed with its own key.
-std::optional<wire::Application> read_application(const IdentityCrypto& crypto, ByteView bytes);
+std::optional<wire::CertificateRequest> read_application(const IdentityCrypto& crypto, ByteView bytes);
 
 class Keys {
  public:
@@ -87,6 +87,8 @@ class Keys {
   Aead& aead;
   NonceSource& random;
   Records records;
+  // The permanent members that this node has seen leave. Their identities stay valid, but nobody waits for them.
+  std::set<KeyId> departed;
   Transport transport{*this};
   std::uint64_t unproven = 0;
   std::uint64_t forbidden = 0;

@@ -1,6 +1,7 @@
 // All records of a cluster, and the identities that follow from them by the rules (rules.h).
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -23,6 +24,9 @@ struct Holder {
   Standing standing = Standing::revoked;
   std::optional<Effect> appointment;  // none: it never was an admitter
   bool is_valid() const { return standing == Standing::valid; }
+  bool is_ephemeral() const {
+    return std::ranges::any_of(certificates, [](const Entry* entry) { return entry->record.is_ephemeral; });
+  }
 };
 
 class Records {

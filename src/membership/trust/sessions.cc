@@ -25,7 +25,7 @@ bool Sessions::on_time(Time now) {
     std::erase_if(peers_, [this](const auto& peer) { return keys_.records.certificate(peer.first) == nullptr; });
     for (auto& [key, peer] : peers_)
       std::erase_if(peer.sessions,
-                    [now](const Session& one) { return now - one.made >= kKeyLifetime + kKeyGrace; });
+                    [now](const Session& session) { return now - session.made >= kKeyLifetime + kKeyGrace; });
   }
   return link_keys_.on_time(now);
 }

@@ -111,7 +111,7 @@ wire::Decoded<wire::Sealer> Transport::open(ByteView bytes, wire::Binding bindin
       if (opened)
         return wire::Sealer{at->first, head.digest, SealKind::session, head.session, wire::binding_to(bytes)};
       refusal_ = opened.error();
-      if (refusal_->next_number != 0) return Failure(wire::Fault::replayed);
+      if (refusal_->next_number != 0) return Failure(wire::DecodeError::replayed);
     } else if (requires_sessions) {
       refusal_ = {name_of_frame(*frame)};
     } else if (const auto* pair = permanent_keys_with(sender);
@@ -119,7 +119,7 @@ wire::Decoded<wire::Sealer> Transport::open(ByteView bytes, wire::Binding bindin
       return wire::Sealer{at->first, head.digest, SealKind::permanent_key, name_of_frame(*frame)};
     }
   }
-  return Failure(wire::Fault::not_opened);
+  return Failure(wire::DecodeError::not_opened);
 }
 
 Bytes Transport::seal_for_relay(KeyId peer, const Facts& facts, ByteView message) {

@@ -33,12 +33,12 @@ bool LineCheck::take_retry(Time now) {
   return true;
 }
 
-ZoneInfo::Fault LineCheck::fault(Time now, const ZonesConfig& config) const {
-  using Fault = ZoneInfo::Fault;
-  if (acks_arrive(now, config)) return failed_ >= kFailedStreamsMin ? Fault::no_tcp : Fault::none;
+ZoneInfo::Fault LineCheck::error(Time now, const ZonesConfig& config) const {
+  using LineError = ZoneInfo::Fault;
+  if (acks_arrive(now, config)) return failed_ >= kFailedStreamsMin ? LineError::no_tcp : LineError::none;
   // When a line is back, or the zone has restarted, acks follow within a few intervals.
-  if (pings_.length(now, config) >= config.timeout) return Fault::one_way;
-  return answered_ && now - *answered_ >= config.timeout ? Fault::no_udp : Fault::none;
+  if (pings_.length(now, config) >= config.timeout) return LineError::one_way;
+  return answered_ && now - *answered_ >= config.timeout ? LineError::no_udp : LineError::none;
 }
 
 }  // namespace hearsay::zones

@@ -16,7 +16,7 @@ class LineCheck {
   void on_stream(Time now, MemberId member, bool answered, const ZonesConfig& config);
   // True if a stream should be tried now, because the last one failed a while ago.
   bool take_retry(Time now);
-  ZoneInfo::Fault fault(Time now, const ZonesConfig& config) const;
+  ZoneInfo::Fault error(Time now, const ZonesConfig& config) const;
 
   template <class Archive>
   void fields(Archive& archive) {

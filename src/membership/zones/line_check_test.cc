@@ -8,15 +8,15 @@ namespace {
 using namespace std::chrono_literals;
 
 struct LineCheckTest : testing::Test {
-  using Fault = ZoneInfo::Fault;
-  // Lets seconds pass, and calls `each` in every one. Returns the fault after the last.
+  using LineError = ZoneInfo::Fault;
+  // Lets seconds pass, and calls `each` in every one. Returns the error after the last.
   template <class Each>
-  Fault after(int seconds, Each each) {
+  LineError after(int seconds, Each each) {
     for (int i = 0; i < seconds; ++i) {
       now += 1s;
       each();
     }
-    return line.fault(now, config);
+    return line.error(now, config);
   }
   void ack() { line.on_ack(now, gateway, config); }
   void stream(bool answered) { line.on_stream(now, gateway, answered, config); }
@@ -27,21 +27,21 @@ struct LineCheckTest : testing::Test {
   LineCheck line;
 };
 
-TEST_F(LineCheckTest, a_plain_cut_and_its_end_are_no_fault) {
+TEST_F(LineCheckTest, a_plain_cut_and_its_end_are_no_error) {
   ack();
   stream(true);
-  EXPECT_EQ(after(60, [&] { stream(false); }), Fault::none);
+  EXPECT_EQ(after(60, [&] { stream(false); }), LineError::none);
   stream(true);
-  EXPECT_EQ(after(4, [&] { line.on_ping(now, config); }), Fault::none);
+  EXPECT_EQ(after(4, [&] { line.on_ping(now, config); }), LineError::none);
   ack();
   stream(false);  // opened during the cut
-  EXPECT_EQ(after(20, [&] { ack(); }), Fault::none);
+  EXPECT_EQ(after(20, [&] { ack(); }), LineError::none);
 }
 
 TEST_F(LineCheckTest, streams_without_acks_mean_no_udp_until_they_fail_too) {
   stream(true);
-  EXPECT_EQ(after(8, [] {}), Fault::no_udp);
-  EXPECT_EQ(after(1, [&] { stream(false); }), Fault::none);
+  EXPECT_EQ(after(8, [] {}), LineError::no_udp);
+  EXPECT_EQ(after(1, [&] { stream(false); }), LineError::none);
 }
 
 TEST_F(LineCheckTest, acks_without_streams_mean_no_tcp_until_one_is_answered) {
@@ -49,19 +49,19 @@ TEST_F(LineCheckTest, acks_without_streams_mean_no_tcp_until_one_is_answered) {
     ack();
     stream(false);
   };
-  EXPECT_EQ(after(3, ack_only), Fault::no_tcp);
+  EXPECT_EQ(after(3, ack_only), LineError::no_tcp);
   int retries = 0;
   after(20, [&] {
     ack();
     retries += line.take_retry(now) ? 1 : 0;
   });
   EXPECT_EQ(retries, 1);
-  EXPECT_EQ(after(1, [&] { stream(true); }), Fault::none);
+  EXPECT_EQ(after(1, [&] { stream(true); }), LineError::none);
 }
 
 TEST_F(LineCheckTest, pings_without_acks_mean_one_way_until_they_stop) {
-  EXPECT_EQ(after(9, [&] { line.on_ping(now, config); }), Fault::one_way);
-  EXPECT_EQ(after(4, [] {}), Fault::none);
+  EXPECT_EQ(after(9, [&] { line.on_ping(now, config); }), LineError::one_way);
+  EXPECT_EQ(after(4, [] {}), LineError::none);
 }
 
 }  // namespace

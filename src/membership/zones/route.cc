@@ -6,7 +6,7 @@ namespace hearsay::zones {
 
 void Route::offer(Time now, const Way& way) {
   const Way* held = this->way(now);
-  const auto length = [](const Way& one) { return std::tie(one.hops, one.by_sibling); };
+  const auto length = [](const Way& candidate) { return std::tie(candidate.hops, candidate.by_sibling); };
   // A zone's gateways take turns, so the same way may begin with another member.
   const bool takes = held == nullptr || held->next == way.next || length(way) < length(*held) ||
                      (length(way) == length(*held) && way.through == held->through);

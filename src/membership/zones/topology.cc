@@ -200,7 +200,7 @@ wire::ZoneAck Topology::make_ack(const Context& context, MemberId receiver) cons
     wire::ZoneReport& report = ack.reports.emplace_back(other.route.report(context.now.steady));
     report.zone = other.key;
     report.bytes_per_second = other.link.bytes_per_second(context.config.zones);
-    report.fault = static_cast<std::uint8_t>(other.line.fault(context.now.steady, context.config.zones));
+    report.error = static_cast<std::uint8_t>(other.line.error(context.now.steady, context.config.zones));
   }
   return ack;
 }
@@ -268,7 +268,8 @@ void Topology::on_message(Context& context, MemberId sender, const wire::ZoneAck
 }
 
 void Topology::take_report(Context& context, MemberId sender, Time asked, const wire::ZoneReport& report) {
-  const auto found = std::ranges::find_if(others_, [&](const auto& one) { return one.second.key == report.zone; });
+  const auto found =
+      std::ranges::find_if(others_, [&](const auto& entry) { return entry.second.key == report.zone; });
   if (found == others_.end()) return;
   const Time now = context.now.steady;
   const ZonesConfig& config = context.config.zones;
@@ -292,7 +293,7 @@ void Topology::take_report(Context& context, MemberId sender, Time asked, const 
     way.round_trip += now - asked;
   } else if (std::ranges::count(roster(context.config.zone).gateways, sender) > 0) {
     found->second.rates[sender] = report.bytes_per_second;
-    found->second.reported = static_cast<ZoneInfo::Fault>(report.fault);
+    found->second.reported = static_cast<ZoneInfo::Fault>(report.error);
   }
   if (!is_gateway()) route.forget_way();  // the latest report counts
   if (report.hops > 0 && report.hops < kHopsMax && !leads_back && silence < config.timeout) {
@@ -424,7 +425,7 @@ std::vector<ZoneInfo> Topology::read(const Config& config, const table::MemberTa
     if (found == others_.end() || zone.up == 0) continue;
     const Other& other = found->second;
     info.since = other.route.since();
-    info.fault = is_gateway() ? other.line.fault(now, config.zones) : other.reported;
+    info.fault = is_gateway() ? other.line.error(now, config.zones) : other.reported;
     info.bytes_per_second = other.link.bytes_per_second(config.zones);
     for (const auto& rate : other.rates) info.bytes_per_second += rate.second;
     if (other.route.is_cut_off()) {

@@ -38,7 +38,7 @@ void Elections::run() {
     jobs_->run_for(std::chrono::seconds(3));
     const std::set<std::string> before = std::exchange(logged, {});
     for (const ElectionStatus& status : host_.read(ReadElections{})) {
-      for (const std::string& trouble : status.troubles) logged.insert("leader " + status.name + ": " + trouble);
+      for (const std::string& warning : status.troubles) logged.insert("leader " + status.name + ": " + warning);
     }
     for (const std::string& line : logged) {
       if (!before.contains(line)) log_(LogLevel::warning, line);
@@ -46,22 +46,18 @@ void Elections::run() {
   }
 }
 
-void Elections::save(const KeepVote& keep) {
-  const auto saved = disk::VoteFile(data_dir_, keep.name, member_).save(keep.vote);
-  host_.ask(VoteKept{keep.name, keep.number, saved ? "" : describe(saved.error())});
-}
+void Elections::save(const KeepVote& keep) { host_.ask(disk::VoteFile(data_dir_, keep.name, member_).keep(keep)); }
 
 std::optional<KeptVote> Elections::load(const std::string& name) {
-  const auto done = std::make_shared<std::promise<Result<std::optional<KeptVote>>>>();
+  const auto done = std::make_shared<std::promise<Result<disk::VoteFile::ForJoin>>>();
   auto loaded = done->get_future();
-  boost::asio::post(*jobs_,
-                    [done, file = disk::VoteFile(data_dir_, name, member_)] { done->set_value(file.load()); });
+  boost::asio::post(
+      *jobs_, [done, file = disk::VoteFile(data_dir_, name, member_)] { done->set_value(file.load_for_join()); });
   if (loaded.wait_for(kCallPatience) != std::future_status::ready)
     throw_no_value({Errc::io, "the vote could not be read within 30 s", "check the disk of " + data_dir_});
-  const auto vote = loaded.get();
-  if (vote || vote.error().code != Errc::invalid_argument) return vote.value();
-  log_(LogLevel::warning, "leader " + name + ": " + describe(vote.error()));  // damaged: it begins as a new voter
-  return std::nullopt;
+  const disk::VoteFile::ForJoin found = loaded.get().value();
+  if (!found.warning.empty()) log_(LogLevel::warning, "leader " + name + ": " + found.warning);
+  return found.vote;
 }
 
 void Elections::join(JoinElection election) {

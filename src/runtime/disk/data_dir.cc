@@ -42,7 +42,7 @@ constexpr const char* kBelieved[] = {kFile, kKeysFile, DataDir::kKvFile, "kv.db-
 // Checks who may write to the directory. Returns a warning for the log; empty: nobody else may write there.
 Result<std::string> belongs_to_us(const std::string& path, const std::string& setting, int directory) {
   const auto writers = writers_of(directory);
-  if (!writers) return io_fault("cannot open the data directory " + path, errno, setting);
+  if (!writers) return io_error("cannot open the data directory " + path, errno, setting);
   const std::string other = "choose another " + setting + "; one that is not there yet is made";
   switch (writers->who) {
     case Writers::Who::we:
@@ -203,7 +203,7 @@ Result<SavedKeys> decode_keys(std::string_view text) {
   for (const auto& [name, keys] : {std::pair{"keys", &saved.keys}, std::pair{"configured", &saved.configured}}) {
     const auto* list = parsed->is_object() ? parsed->get_object().if_contains(name) : nullptr;
     auto read = list == nullptr ? KeyringText{{}, {"is missing"}} : keyring_in(*list);
-    if (!read.faults.empty()) return fail(Errc::invalid_argument, std::string(name) + " " + read.faults[0]);
+    if (!read.errors.empty()) return fail(Errc::invalid_argument, std::string(name) + " " + read.errors[0]);
     *keys = std::move(read.keys);
   }
   const auto* removed = parsed->get_object().if_contains("removed");  // since 0.3
@@ -221,6 +221,126 @@ std::optional<WallTime> wall_time_at(const boost::json::object& object, std::str
   if (value == nullptr || !value->is_int64() || value->get_int64() < 0 || value->get_int64() > kLatestMs)
     return std::nullopt;
   return WallTime(std::chrono::milliseconds(value->get_int64()));
+}
+
+Result<void> check_state_format(const boost::json::object& object) {
+  const auto format = number_at(object, "format", std::numeric_limits<std::uint64_t>::max());
+  if (!format) return fail(Errc::invalid_argument, "the format number is missing");
+  if (*format != kFormat) {
+    return fail(Errc::invalid_argument, "format " + std::to_string(*format) + " is not known to this version");
+  }
+  return {};
+}
+
+// Every release writes these fields, except for two flags that are written only if they are set.
+Result<void> decode_required_fields(const boost::json::object& object, SavedState& state) {
+  const auto name = text_at(object, "name");
+  const auto incarnation = number_at(object, "incarnation", std::numeric_limits<std::uint32_t>::max());
+  const auto lamport = number_at(object, "lamport", std::numeric_limits<std::uint64_t>::max());
+  const auto left = flag_at(object, "left");
+  const auto* peers = object.if_contains("peers");
+  if (!name || !incarnation || !lamport || !left.has_value() || peers == nullptr || !peers->is_array())
+    return fail(Errc::invalid_argument, "a field is missing or of the wrong kind");
+  state.name = *name;
+  state.incarnation.value = static_cast<std::uint32_t>(*incarnation);
+  state.lamport.value = *lamport;
+  state.left = *left;
+  state.is_incomplete = object.contains("incomplete");
+  state.overflows = object.contains("overflows");
+  return {};
+}
+
+// Files of earlier versions lack these counters, so a missing one keeps its default. A malformed one is an error,
+// because the default would silently set it back.
+Result<void> decode_clocks(const boost::json::object& object, SavedState& state) {
+  for (const auto& [key, time] :
+       {std::pair{"event_time", &state.event_time}, std::pair{"query_time", &state.query_time}}) {
+    if (!object.contains(key)) continue;
+    const auto value = number_at(object, key, std::numeric_limits<std::uint64_t>::max());
+    if (!value || *value == 0) return fail(Errc::invalid_argument, std::string(key) + " is not a Lamport time");
+    time->value = *value;
+  }
+  if (!object.contains("generation")) return {};
+  const auto generation = number_at(object, "generation", kFirstGenerationMax);
+  if (!generation) return fail(Errc::invalid_argument, "the generation is not a number, or too high");
+  state.generation = static_cast<std::uint32_t>(*generation);
+  return {};
+}
+
+// A name and an address are enough to contact a peer, so its other fields may be missing or malformed.
+std::optional<saving::SavedPeer> decode_peer(const boost::json::value& value) {
+  if (!value.is_object()) return std::nullopt;
+  const auto& object = value.get_object();
+  const auto name = text_at(object, "name");
+  const auto address = text_at(object, "addr");
+  if (!name || !address) return std::nullopt;
+  return saving::SavedPeer{*name,
+                           *address,
+                           text_at(object, "zone").value_or(""),
+                           bytes_at(object, "meta").value_or(Bytes()),
+                           wall_time_at(object, "down_since_ms"),
+                           flag_at(object, "ephemeral").value_or(false)};
+}
+
+// REQUIRES: decode_required_fields has accepted `object`.
+Result<void> decode_peers(const boost::json::object& object, SavedState& state) {
+  std::size_t near = 0;
+  std::size_t far = 0;
+  for (const auto& entry : object.at("peers").get_array()) {
+    auto peer = decode_peer(entry);
+    if (!peer) return fail(Errc::invalid_argument, "a peer is not of the form {name, addr}");
+    // Peers with metadata are those of other zones. They have their own limit, so neither kind displaces the other.
+    const bool fits = peer->meta.empty() ? ++near <= kSavedPeersMax : ++far <= kSavedFarPeersMax;
+    if (fits) state.peers.push_back(*std::move(peer));
+  }
+  return {};
+}
+
+// The tags are of no use without the configured ones, which show whether the configuration has changed since.
+Result<void> decode_saved_tags(const boost::json::object& object, SavedState& state) {
+  if (!object.contains("tags")) return {};
+  auto tags = tags_at(object, "tags");
+  auto configured = tags_at(object, "configured_tags");
+  if (!tags || !configured) return fail(Errc::invalid_argument, "its tags are not tables of texts");
+  state.tags = SavedTags{std::move(*tags), std::move(*configured)};
+  return {};
+}
+
+Result<void> decode_participants(const boost::json::object& object, SavedState& state) {
+  const auto* list = object.if_contains("ephemeral_participants");
+  if (list == nullptr) return {};
+  const auto malformed = [] {
+    return fail(Errc::invalid_argument, "a participant of a rollout is not of the form {prefix, name, last_up_ms}");
+  };
+  if (!list->is_array()) return malformed();
+  for (const auto& entry : list->get_array()) {
+    if (!entry.is_object()) return malformed();
+    const auto prefix = text_at(entry.get_object(), "prefix");
+    const auto name = text_at(entry.get_object(), "name");
+    const auto last_up = wall_time_at(entry.get_object(), "last_up_ms");
+    if (!prefix || !name) return malformed();
+    // Only a wrong clock gives an unusable time, and that must not cost the whole file.
+    if (last_up) state.participants.push_back({*prefix, *name, *last_up});
+  }
+  return {};
+}
+
+boost::json::array encode_participants(const std::vector<EphemeralParticipant>& participants) {
+  boost::json::array list;
+  for (const EphemeralParticipant& member : participants) {
+    list.push_back({{"prefix", clean_text(member.prefix)},
+                    {"name", clean_text(member.name)},
+                    {"last_up_ms", member.last_up.time_since_epoch() / std::chrono::milliseconds(1)}});
+  }
+  return list;
+}
+
+Result<void> decode_saved_events(const boost::json::object& object, SavedState& state) {
+  const auto* events = object.if_contains("events");
+  if (events == nullptr) return {};  // as in files of earlier versions
+  state.events = decode_events(*events);
+  if (!state.events) return fail(Errc::invalid_argument, "its record of events is incomplete");
+  return {};
 }
 
 }  // namespace
@@ -252,6 +372,7 @@ std::string encode_state(const SavedState& state) {
     object["tags"] = encode_tags(state.tags->tags);
     object["configured_tags"] = encode_tags(state.tags->configured);
   }
+  if (!state.participants.empty()) object["ephemeral_participants"] = encode_participants(state.participants);
   if (state.events) object["events"] = encode_events(*state.events);
   return pretty(object) + "\n";
 }
@@ -261,72 +382,23 @@ Result<SavedState> decode_state(std::string_view text) {
   if (!parsed) return Failure(parsed.error());
   if (!parsed->is_object()) return fail(Errc::invalid_argument, "not a JSON object");
   const auto& object = parsed->get_object();
-  const auto format = number_at(object, "format", std::numeric_limits<std::uint64_t>::max());
-  if (!format) return fail(Errc::invalid_argument, "the format number is missing");
-  if (*format != kFormat) {
-    return fail(Errc::invalid_argument, "format " + std::to_string(*format) + " is not known to this version");
-  }
-  const auto name = text_at(object, "name");
-  const auto incarnation = number_at(object, "incarnation", std::numeric_limits<std::uint32_t>::max());
-  const auto lamport = number_at(object, "lamport", std::numeric_limits<std::uint64_t>::max());
-  const auto* left = object.if_contains("left");
-  const auto* peers = object.if_contains("peers");
-  if (!name || !incarnation || !lamport || left == nullptr || !left->is_bool() || peers == nullptr ||
-      !peers->is_array()) {
-    return fail(Errc::invalid_argument, "a field is missing or of the wrong kind");
-  }
+  // The format comes first, because the fields of another format may mean something else.
+  if (const auto known = check_state_format(object); !known) return Failure(known.error());
   SavedState state;
-  state.name = *name;
-  state.incarnation.value = static_cast<std::uint32_t>(*incarnation);
-  state.lamport.value = *lamport;
-  state.left = left->get_bool();
-  state.is_incomplete = object.contains("incomplete");
-  state.overflows = object.contains("overflows");
-  // Files of earlier versions lack these.
-  for (const auto& [key, time] :
-       {std::pair{"event_time", &state.event_time}, std::pair{"query_time", &state.query_time}}) {
-    if (object.if_contains(key) == nullptr) continue;
-    const auto value = number_at(object, key, std::numeric_limits<std::uint64_t>::max());
-    if (!value || *value == 0) return fail(Errc::invalid_argument, std::string(key) + " is not a Lamport time");
-    time->value = *value;
-  }
-  if (object.if_contains("generation") != nullptr) {  // missing in files of earlier versions
-    const auto generation = number_at(object, "generation", kFirstGenerationMax);
-    if (!generation) return fail(Errc::invalid_argument, "the generation is not a number, or too high");
-    state.generation = static_cast<std::uint32_t>(*generation);
-  }
-  std::size_t near = 0;
-  std::size_t far = 0;
-  for (const auto& entry : peers->get_array()) {
-    const auto peer_name = entry.is_object() ? text_at(entry.get_object(), "name") : std::nullopt;
-    const auto address = entry.is_object() ? text_at(entry.get_object(), "addr") : std::nullopt;
-    if (!peer_name || !address) return fail(Errc::invalid_argument, "a peer is not of the form {name, addr}");
-    auto meta = base::from_base64(text_at(entry.get_object(), "meta").value_or("")).value_or(Bytes());
-    if (meta.empty() ? ++near > kSavedPeersMax : ++far > kSavedFarPeersMax) continue;
-    state.peers.push_back({*peer_name, *address, text_at(entry.get_object(), "zone").value_or(""), std::move(meta),
-                           wall_time_at(entry.get_object(), "down_since_ms"),
-                           flag_at(entry.get_object(), "ephemeral").value_or(false)});
-  }
-  if (object.if_contains("tags") != nullptr) {
-    auto tags = tags_at(object, "tags");
-    auto configured = tags_at(object, "configured_tags");
-    if (!tags || !configured) return fail(Errc::invalid_argument, "its tags are not tables of texts");
-    state.tags = SavedTags{std::move(*tags), std::move(*configured)};
-  }
-  if (const auto* events = object.if_contains("events")) {  // missing in files of earlier versions
-    state.events = decode_events(*events);
-    if (!state.events) return fail(Errc::invalid_argument, "its record of events is incomplete");
+  for (const auto step : {decode_required_fields, decode_clocks, decode_peers, decode_saved_tags,
+                          decode_saved_events, decode_participants}) {
+    if (const auto done = step(object, state); !done) return Failure(done.error());
   }
   return state;
 }
 
 Result<std::unique_ptr<DataDir>> DataDir::open(std::string path, std::string setting) {
   if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) {
-    return io_fault("cannot make the data directory " + path, errno, setting);
+    return io_error("cannot make the data directory " + path, errno, setting);
   }
   net::Fd directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (directory.get() < 0) {
-    return io_fault("cannot open the data directory " + path, errno, setting);
+    return io_error("cannot open the data directory " + path, errno, setting);
   }
   auto warning = belongs_to_us(path, setting, directory.get());
   if (!warning) return Failure(warning.error());
@@ -336,9 +408,9 @@ Result<std::unique_ptr<DataDir>> DataDir::open(std::string path, std::string set
     lock = net::Fd(::openat(directory.get(), kLock, O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
     if (lock.get() < 0 && errno == ENOENT) errno = EROFS;
   }
-  if (lock.get() < 0) return io_fault("cannot write to the data directory " + path, errno, setting);
+  if (lock.get() < 0) return io_error("cannot write to the data directory " + path, errno, setting);
   if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
-    if (errno != EWOULDBLOCK) return io_fault("cannot lock the data directory " + path, errno, setting);
+    if (errno != EWOULDBLOCK) return io_error("cannot lock the data directory " + path, errno, setting);
     char owner[32] = {};
     const ssize_t got = ::pread(lock.get(), owner, sizeof owner - 1, 0);
     std::string who = "another node";
@@ -368,10 +440,10 @@ Result<std::optional<Value>> DataDir::load(const char* name, Result<Value> (*dec
   if (fd.get() < 0) {
     if (errno == ENOENT) return std::nullopt;
     if (errno == ELOOP) return damaged("it is a link");
-    return io_fault("cannot read " + file, errno, setting_);
+    return io_error("cannot read " + file, errno, setting_);
   }
   struct stat status {};
-  if (::fstat(fd.get(), &status) != 0) return io_fault("cannot read " + file, errno, setting_);
+  if (::fstat(fd.get(), &status) != 0) return io_error("cannot read " + file, errno, setting_);
   if (!S_ISREG(status.st_mode) || status.st_size > bytes_max) return damaged("it is too large or not a file");
   std::string text(static_cast<std::size_t>(status.st_size), '\0');
   std::size_t filled = 0;
@@ -424,7 +496,7 @@ Result<std::string> DataDir::put_aside(const std::string& file) const {
   const auto rename = [&](const char* ending) {
     return ::renameat(directory_.get(), (file + ending).c_str(), directory_.get(), (name + ending).c_str()) == 0;
   };
-  if (!rename("")) return io_fault("cannot rename " + path_ + "/" + file, errno, setting_);
+  if (!rename("")) return io_error("cannot rename " + path_ + "/" + file, errno, setting_);
   // The write-ahead log may have data that SQLite has not yet moved into the file, so it is kept too. SQLite makes
   // the -shm file anew.
   rename(kLogEnding);

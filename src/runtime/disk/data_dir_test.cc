@@ -265,8 +265,8 @@ TEST_F(DataDirTest, a_caller_that_asks_is_told_once_it_is_on_the_disk_or_why_not
 
 TEST_F(DataDirTest, the_writer_tries_again_what_could_not_be_saved) {
   const auto dir = DataDir::open(path_).value();
-  const fs::path obstacle = path_ / "state.json.new";
-  fs::create_directory(obstacle);
+  const fs::path conflict_at = path_ / "state.json.new";
+  fs::create_directory(conflict_at);
   std::promise<bool> first;
   std::vector<bool> results;
   {
@@ -276,7 +276,7 @@ TEST_F(DataDirTest, the_writer_tries_again_what_could_not_be_saved) {
     });
     writer.save(kState);
     EXPECT_FALSE(first.get_future().get());
-    fs::remove(obstacle);
+    fs::remove(conflict_at);
   }
   EXPECT_TRUE(results.back());
   EXPECT_EQ(dir->load().value(), kState);

@@ -77,7 +77,7 @@ Result<std::string> without_byte_order_mark(Result<std::string> text) {
 
 }  // namespace
 
-Failure<Error> io_fault(const std::string& what, int error, std::string_view elsewhere) {
+Failure<Error> io_error(const std::string& what, int error, std::string_view elsewhere) {
   const std::string other = "choose another " + std::string(elsewhere);
   std::string cure = "look at the kernel's log for the state of the disk";
   if (error == EACCES || error == EPERM)
@@ -131,29 +131,29 @@ Result<void> replace_file_in(int directory, const std::string& path, std::string
   const std::string temporary = name + ".new";
   if (const int error = write_synced(directory, temporary, name, bytes); error != 0) {
     ::unlinkat(directory, temporary.c_str(), 0);
-    return io_fault("cannot write " + path + ".new", error, elsewhere);
+    return io_error("cannot write " + path + ".new", error, elsewhere);
   }
   if (::renameat(directory, temporary.c_str(), directory, name.c_str()) != 0) {
     const int error = errno;
     ::unlinkat(directory, temporary.c_str(), 0);
-    return io_fault("cannot replace " + path, error, elsewhere);
+    return io_error("cannot replace " + path, error, elsewhere);
   }
-  if (::fsync(directory) != 0) return io_fault("cannot sync the directory of " + path, errno, elsewhere);
+  if (::fsync(directory) != 0) return io_error("cannot sync the directory of " + path, errno, elsewhere);
   return {};
 }
 
 Result<void> replace_file(const std::string& path, std::string_view bytes, std::string_view elsewhere) {
   const std::string file = resolved(path);
   const net::Fd directory(::open(directory_of(file).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (directory.get() < 0) return io_fault("cannot open the directory of " + file, errno, elsewhere);
+  if (directory.get() < 0) return io_error("cannot open the directory of " + file, errno, elsewhere);
   return replace_file_in(directory.get(), file, bytes, elsewhere);
 }
 
 Result<void> remove_file(const std::string& path, std::string_view elsewhere) {
-  if (::unlink(path.c_str()) != 0) return io_fault("cannot remove " + path, errno, elsewhere);
+  if (::unlink(path.c_str()) != 0) return io_error("cannot remove " + path, errno, elsewhere);
   const net::Fd directory(::open(directory_of(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (directory.get() < 0 || ::fsync(directory.get()) != 0)
-    return io_fault("cannot sync the directory of " + path, errno, elsewhere);
+    return io_error("cannot sync the directory of " + path, errno, elsewhere);
   return {};
 }
 
@@ -192,13 +192,13 @@ Result<void> save_json_file(const std::string& path, std::string json, bool keep
   const auto size = static_cast<off_t>(json.size());
   if (before.st_size > size) json.resize(static_cast<std::size_t>(before.st_size), ' ');
   if (write_all(file.get(), json) && ::ftruncate(file.get(), size) == 0 && ::fsync(file.get()) == 0) return {};
-  return io_fault("cannot write " + path, errno, elsewhere);
+  return io_error("cannot write " + path, errno, elsewhere);
 }
 
 Result<void> check_writable(const std::string& path, std::string_view elsewhere) {
   if (may_write(path) || (errno == ENOENT && may_write(directory_of(path)))) return {};
   const int error = errno;
-  return io_fault("this user cannot write " + path, error, elsewhere);
+  return io_error("this user cannot write " + path, error, elsewhere);
 }
 
 }  // namespace hearsay::disk

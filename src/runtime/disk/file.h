@@ -10,7 +10,7 @@ namespace hearsay::disk {
 
 // Makes Errc::io from `what`, the system's text for errno `error`, and a cure. `elsewhere` names the setting that
 // chooses another place, such as "--data-dir".
-Failure<Error> io_fault(const std::string& what, int error, std::string_view elsewhere);
+Failure<Error> io_error(const std::string& what, int error, std::string_view elsewhere);
 
 // Reads a file that people wrote, such as a configuration or a list of keys. Errors: io, too_large, with the file's
 // name and the system's reason.

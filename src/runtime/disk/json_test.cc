@@ -7,7 +7,7 @@
 namespace hearsay::disk {
 namespace {
 
-TEST(Json, a_fault_is_named_with_line_and_column) {
+TEST(Json, an_error_is_named_with_line_and_column) {
   const auto parsed = parse_json("{\n  \"a\": 1,\n  oops\n}");
   ASSERT_FALSE(parsed);
   EXPECT_THAT(parsed.error().cause, testing::HasSubstr("line 3, column 3"));

@@ -29,10 +29,10 @@ net::Fd open_keyring_lock(const std::string& path) {
   return net::Fd(::open(directory.c_str(), O_RDONLY | O_CLOEXEC));
 }
 
-bool is_same_inode(const net::Fd& one, const net::Fd& other) {
+bool is_same_inode(const net::Fd& file, const net::Fd& other) {
   struct stat first {};
   struct stat second {};
-  return ::fstat(one.get(), &first) == 0 && ::fstat(other.get(), &second) == 0 && first.st_dev == second.st_dev &&
+  return ::fstat(file.get(), &first) == 0 && ::fstat(other.get(), &second) == 0 && first.st_dev == second.st_dev &&
          first.st_ino == second.st_ino;
 }
 
@@ -70,7 +70,7 @@ KeyringText keyring_in(const boost::json::value& keys) {
     if (key && (key->size() == 16 || key->size() == 24 || key->size() == 32)) {
       out.keys.push_back(std::move(*key));
     } else {
-      out.faults.push_back("its key " + std::to_string(number) + " is not base64 of 16, 24 or 32 bytes");
+      out.errors.push_back("its key " + std::to_string(number) + " is not base64 of 16, 24 or 32 bytes");
     }
   }
   return out;
@@ -86,8 +86,8 @@ Result<std::vector<Bytes>> load_keyring(const std::string& path) {
   const auto text = read_text_file(path);
   if (!text) return Failure(text.error());
   auto read = decode_keyring(*text);
-  if (!read.faults.empty())
-    return fail(Errc::invalid_argument, path + " " + read.faults[0],
+  if (!read.errors.empty())
+    return fail(Errc::invalid_argument, path + " " + read.errors[0],
                 "copy the keyring file of a member that is up");
   return std::move(read.keys);
 }

@@ -17,7 +17,7 @@ namespace hearsay::disk {
 
 struct KeyringText {
   std::vector<Bytes> keys;
-  std::vector<std::string> faults;  // what is wrong, without showing any key; then some keys may be missing
+  std::vector<std::string> errors;  // what is wrong, without showing any key; then some keys may be missing
 };
 KeyringText decode_keyring(std::string_view text);
 KeyringText keyring_in(const boost::json::value& list);

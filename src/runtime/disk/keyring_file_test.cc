@@ -34,14 +34,14 @@ class KeyringFile : public testing::Test {
 TEST_F(KeyringFile, what_is_saved_reads_back_in_its_order) {
   ASSERT_TRUE(save_keyring(path_, keys_));
   const auto back = decode_keyring(read(path_));
-  EXPECT_THAT(back.faults, IsEmpty());
+  EXPECT_THAT(back.errors, IsEmpty());
   EXPECT_EQ(back.keys, keys_);
 }
 
 // As written by `serf agent -keyring-file`.
 TEST_F(KeyringFile, serf_s_file_is_read) {
   const auto read = decode_keyring("[\n  \"AAECAwQFBgcICQoLDA0ODw==\",\n  \"BwcHBwcHBwcHBwcHBwcHBw==\"\n]");
-  EXPECT_THAT(read.faults, IsEmpty());
+  EXPECT_THAT(read.errors, IsEmpty());
   EXPECT_THAT(read.keys, ElementsAre(tests::counting_key(16), Bytes(16, 7)));
 }
 
@@ -85,13 +85,13 @@ TEST_F(KeyringFile, what_cannot_be_saved_leaves_the_old_file) {
   EXPECT_EQ(decode_keyring(read(path_)).keys, keys_);
 }
 
-TEST_F(KeyringFile, faults_name_the_place_and_no_key) {
+TEST_F(KeyringFile, errors_name_the_place_and_no_key) {
   const auto read = decode_keyring("[\"AAECAwQFBgcICQoLDA0ODw==\", \"secret!\", 5, \"AAEC\"]");
-  EXPECT_THAT(read.faults, ElementsAre(HasSubstr("key 2"), HasSubstr("key 3"), HasSubstr("key 4")));
-  for (const auto& fault : read.faults) EXPECT_THAT(fault, testing::Not(HasSubstr("secret")));
+  EXPECT_THAT(read.errors, ElementsAre(HasSubstr("key 2"), HasSubstr("key 3"), HasSubstr("key 4")));
+  for (const auto& error : read.errors) EXPECT_THAT(error, testing::Not(HasSubstr("secret")));
   EXPECT_EQ(read.keys.size(), 1u);
-  EXPECT_THAT(decode_keyring("{}").faults, ElementsAre(HasSubstr("no list")));
-  EXPECT_THAT(decode_keyring("[").faults, testing::SizeIs(1));
+  EXPECT_THAT(decode_keyring("{}").errors, ElementsAre(HasSubstr("no list")));
+  EXPECT_THAT(decode_keyring("[").errors, testing::SizeIs(1));
 }
 
 }  // namespace

@@ -83,7 +83,7 @@ constexpr const char* kDeleteOrphans =
     "DELETE FROM proofs WHERE key NOT IN (SELECT key FROM entries);"
     "DELETE FROM proven WHERE number NOT IN (SELECT number FROM former)";
 
-// Files of old versions lack the tables for proofs.
+// Files of old versions lack `last_held` and the tables for proofs.
 constexpr const char* kSelectEntries =
     "SELECT key, value, time, writer, life, ends_ms, together, sum, NULL, 0, 0 FROM entries";
 constexpr const char* kSelectEntriesWithProofs =
@@ -94,6 +94,9 @@ constexpr const char* kSelectFormer =
 constexpr const char* kSelectFormerWithProofs =
     "SELECT number, key, value, time, writer, life, ended_ms, former.sum, proven.sum = former.sum "
     "FROM former LEFT JOIN proven USING (number) ORDER BY number";
+constexpr const char* kSelectKnown = "SELECT writer, life, until, later, sum, 0 FROM known";
+constexpr const char* kSelectKnownWithLastHeld =
+    "SELECT writer, life, until, later, sum, time FROM known LEFT JOIN last_held USING (writer, life)";
 
 std::int64_t sum_of(const KeptKv& entry) {
   base::Hasher hash;
@@ -187,6 +190,168 @@ std::string unchanging(const std::string& path) {
 }
 
 }  // namespace
+
+// Reads and verifies the whole file, once.
+class KvFile::Reader {
+ public:
+  Reader(const KvFile& owner, const Connection& file) : owner_(owner), file_(file) {}
+  std::int64_t entries() const { return entries_; }
+
+  Result<Pieces> read() {
+    // The format comes before the other checks, so that a later version's file is not put aside as damaged. Former
+    // values come before the entries, because the store adds entries to them that have ended meanwhile.
+    for (const auto step :
+         {&Reader::begin, &Reader::read_meta, &Reader::check_pages, &Reader::list_tables, &Reader::read_former,
+          &Reader::read_entries, &Reader::check_count, &Reader::read_known, &Reader::read_horizon}) {
+      if (const auto done = (this->*step)(); !done) return Failure(done.error());
+    }
+    return std::move(pieces_);
+  }
+
+ private:
+  using Statement = Connection::Statement;
+
+  // One transaction, so that all tables show the same moment.
+  Result<void> begin() {
+    if (!file_.run("PRAGMA cell_size_check=ON; BEGIN")) return failure();
+    Statement tables(file_, "SELECT count(*) FROM sqlite_schema");
+    if (!tables.next()) return failure();
+    // SQLite accepts a file that was truncated to nothing.
+    if (tables.number(0) == 0) return owner_.damaged("it is empty");
+    return {};
+  }
+
+  Result<void> read_meta() {
+    Statement row(file_, "SELECT format, life, sum FROM meta ORDER BY format DESC");
+    if (row.next()) {
+      const std::uint64_t format = row.number(0);
+      life_ = static_cast<std::uint32_t>(row.number(1));
+      // The checksum comes first, so that a damaged number is not taken for a later format.
+      if (row.signed_number(2) != sum_of(format, life_))
+        return owner_.damaged("its format is not as it was written");
+      if (const std::string sum = row.bytes(2); sum.find(' ') != std::string::npos)
+        expected_entries_ = sum.substr(sum.find(' ') + 1);
+      if (format > kKvFormat) {
+        return fail(Errc::wrong_state, "a later version of hearsay has made " + owner_.path_,
+                    "start that version; or remove the file, and other members fill a new one");
+      }
+    }
+    add_piece();  // even a store without entries needs its life
+    return status();
+  }
+
+  Result<void> check_pages() {
+    Statement check(file_, "PRAGMA quick_check(1)");
+    if (!check.next()) return failure();
+    if (const std::string found = check.bytes(0); found != "ok") return owner_.damaged(found);
+    return {};
+  }
+
+  // Files of old versions lack some tables.
+  Result<void> list_tables() {
+    Statement row(file_, "SELECT name FROM sqlite_schema");
+    while (row.next()) tables_.insert(row.bytes(0));
+    return status();
+  }
+
+  Result<void> read_former() {
+    if (!tables_.contains("former")) return {};
+    Statement row(file_, tables_.contains("proven") ? kSelectFormerWithProofs : kSelectFormer);
+    while (row.next()) {
+      maybe_add_piece(piece_->former.size());
+      FormerKv& past = piece_->former.emplace_back();
+      past.number = row.number(0);
+      past.what.key = row.bytes(1);
+      if (!row.is_null(2)) past.what.value = row.bytes(2);
+      past.what.version = {row.number(3), row.bytes(4), static_cast<std::uint32_t>(row.number(5))};
+      if (row.number(6) != 0) past.what.ended = WallTime(std::chrono::milliseconds(row.number(6)));
+      if (row.signed_number(7) != sum_of(past))
+        return owner_.damaged("a former value of " + clean_text(past.what.key) + " is not as it was written");
+      past.what.is_proven = row.number(8) != 0;
+      piece_bytes_ += past.what.key.size() + past.what.value.value_or("").size();
+    }
+    return status();
+  }
+
+  Result<void> read_entries() {
+    Statement row(file_, tables_.contains("proofs") ? kSelectEntriesWithProofs : kSelectEntries);
+    while (row.next()) {
+      maybe_add_piece(piece_->entries.size());
+      KeptKv& entry = piece_->entries.emplace_back();
+      entry.key = row.bytes(0);
+      if (!row.is_null(1)) entry.value = row.bytes(1);
+      entry.version = {row.number(2), row.bytes(3), static_cast<std::uint32_t>(row.number(4))};
+      entry.ends_ms = row.number(5);
+      entry.together = row.number(6) != 0;
+      const std::int64_t sum = row.signed_number(7);
+      if (sum != sum_of(entry))
+        return owner_.damaged("the entry " + clean_text(entry.key) + " is not as it was written");
+      // A proof that does not match is not damage: an older release changes the entry, and leaves its proof behind.
+      const bool is_partial = row.number(9) != 0;
+      if (row.signed_number(10) == sum_of_proof(sum, row.bytes(8), is_partial)) {
+        entry.proof = row.bytes(8);
+        entry.is_partial = is_partial;
+      }
+      piece_bytes_ += entry.key.size() + entry.value.value_or("").size() + entry.proof.size();
+      ++entries_;
+    }
+    return status();
+  }
+
+  // No checksum reveals a missing row, and its key would count as deleted.
+  Result<void> check_count() {
+    const std::string found = std::to_string(entries_);
+    if (expected_entries_.empty() || expected_entries_ == found) return {};
+    return owner_.damaged("the number of its entries is " + found + ", and should be " +
+                          clean_text(expected_entries_));
+  }
+
+  // These go into the last piece, because a write that is known without its entry counts as deleted.
+  Result<void> read_known() {
+    Statement row(file_, tables_.contains("last_held") ? kSelectKnownWithLastHeld : kSelectKnown);
+    while (row.next()) {
+      KnownKv& known = piece_->known.emplace_back();
+      known = {row.bytes(0), static_cast<std::uint32_t>(row.number(1)), row.number(2), later_in(row.bytes(3)),
+               row.number(5)};
+      if (row.signed_number(4) != sum_of(known))
+        return owner_.damaged("what is known of " + clean_text(known.writer) + " is not as it was written");
+    }
+    return status();
+  }
+
+  Result<void> read_horizon() {
+    if (!tables_.contains("last_held")) return {};
+    Statement row(file_, "SELECT time FROM last_held WHERE length(writer) = 0");
+    if (row.next()) piece_->horizon = row.number(0);
+    return status();
+  }
+
+  void add_piece() {
+    piece_ = std::make_shared<KvToKeep>();
+    piece_->life = life_;
+    piece_bytes_ = 0;
+    pieces_.push_back(piece_);
+  }
+  void maybe_add_piece(std::size_t rows) {
+    if (rows >= kPieceEntries || piece_bytes_ >= kPieceBytes) add_piece();
+  }
+  Failure<Error> failure() const { return owner_.make_failure("cannot read ", file_); }
+  // Tells whether the rows of the present statement ended because of an error.
+  Result<void> status() const {
+    if (file_.failed()) return failure();
+    return {};
+  }
+
+  const KvFile& owner_;
+  const Connection& file_;
+  std::set<std::string> tables_;
+  std::uint32_t life_ = 0;
+  std::string expected_entries_;  // empty: the writer did not count them
+  std::int64_t entries_ = 0;
+  Pieces pieces_;
+  std::shared_ptr<KvToKeep> piece_;  // the last of them
+  std::size_t piece_bytes_ = 0;
+};
 
 class KvFile::Writer {
  public:
@@ -293,7 +458,7 @@ Failure<Error> KvFile::changed_by_others() const {
 
 // Calls a file damaged only if SQLite or our checksums found that. Other errors may be gone at the next attempt,
 // and must not cause an intact file to be put aside.
-Failure<Error> KvFile::fault(std::string_view cannot, const Connection& file) const {
+Failure<Error> KvFile::make_failure(std::string_view cannot, const Connection& file) const {
   const std::string what = std::string(cannot) + path_;
   switch (const int code = file.code(); code & 0xff) {
     case SQLITE_CORRUPT:
@@ -302,9 +467,9 @@ Failure<Error> KvFile::fault(std::string_view cannot, const Connection& file) co
     case SQLITE_TOOBIG:  // its rows are larger than ours
       return damaged(file.message());
     case SQLITE_FULL:
-      return io_fault(what, ENOSPC, setting_);
+      return io_error(what, ENOSPC, setting_);
     case SQLITE_READONLY:
-      return io_fault(what, EROFS, setting_);
+      return io_error(what, EROFS, setting_);
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
     case SQLITE_PROTOCOL:  // many programs are opening it at the same time
@@ -314,12 +479,12 @@ Failure<Error> KvFile::fault(std::string_view cannot, const Connection& file) co
       return fail(Errc::io, what + ": this file system refuses to lock files",
                   "mount it so that it can, or choose another " + setting_);
     case SQLITE_NOMEM:
-      return io_fault(what, ENOMEM, setting_);
+      return io_error(what, ENOMEM, setting_);
     case SQLITE_CANTOPEN:
     case SQLITE_IOERR:
       if (code == SQLITE_IOERR_SHORT_READ || code == SQLITE_IOERR_CORRUPTFS)
         return damaged("the disk does not give all of it back");
-      return io_fault(what, file.system_error() != 0 ? file.system_error() : EIO, setting_);
+      return io_error(what, file.system_error() != 0 ? file.system_error() : EIO, setting_);
     default:
       return fail(Errc::io, what + ": " + file.message(), "try again; if it stays, look at the state of the disk");
   }
@@ -329,7 +494,7 @@ Result<KvFile::Pieces> KvFile::load() {
   struct stat status {};
   if (::lstat(path_.c_str(), &status) != 0) {
     if (errno == ENOENT) return Pieces();
-    return io_fault("cannot read " + path_, errno, setting_);
+    return io_error("cannot read " + path_, errno, setting_);
   }
   if (!S_ISREG(status.st_mode)) return damaged("it is a link, or no file");
   auto kept = read();
@@ -356,115 +521,9 @@ Result<KvFile::Pieces> KvFile::read() {
 }
 
 Result<KvFile::Pieces> KvFile::read(const Connection& file) {
-  using Statement = Connection::Statement;
-  constexpr const char* kCannot = "cannot read ";
-  if (!file.run("PRAGMA cell_size_check=ON; BEGIN")) return fault(kCannot, file);
-  {
-    Statement tables(file, "SELECT count(*) FROM sqlite_schema");
-    if (!tables.next()) return fault(kCannot, file);
-    if (tables.number(0) == 0) return damaged("it is empty");
-  }
-  std::uint32_t life = 0;
-  std::string counted;  // empty: the entries were not counted
-  {
-    Statement meta(file, "SELECT format, life, sum FROM meta ORDER BY format DESC");
-    if (meta.next()) {
-      life = static_cast<std::uint32_t>(meta.number(1));
-      if (meta.signed_number(2) != sum_of(meta.number(0), life))
-        return damaged("its format is not as it was written");
-      if (const std::string sum = meta.bytes(2); sum.find(' ') != std::string::npos)
-        counted = sum.substr(sum.find(' ') + 1);
-      if (meta.number(0) > kKvFormat) {
-        return fail(Errc::wrong_state, "a later version of hearsay has made " + path_,
-                    "start that version; or remove the file, and other members fill a new one");
-      }
-    }
-    if (file.failed()) return fault(kCannot, file);
-  }
-  {
-    Statement check(file, "PRAGMA quick_check(1)");
-    if (!check.next()) return fault(kCannot, file);
-    if (const std::string found = check.bytes(0); found != "ok") return damaged(found);
-  }
-  Pieces pieces;
-  std::shared_ptr<KvToKeep> piece;
-  std::size_t bytes = 0;
-  const auto add_piece = [&] {
-    piece = std::make_shared<KvToKeep>();
-    piece->life = life;
-    bytes = 0;
-    pieces.push_back(piece);
-  };
-  add_piece();
-  // Files of old versions lack some tables.
-  std::set<std::string> tables;
-  {
-    Statement names(file, "SELECT name FROM sqlite_schema");
-    while (names.next()) tables.insert(names.bytes(0));
-    if (file.failed()) return fault(kCannot, file);
-  }
-  // Former values come first, because the store adds entries to them that have ended meanwhile.
-  if (tables.contains("former")) {
-    Statement former(file, tables.contains("proven") ? kSelectFormerWithProofs : kSelectFormer);
-    while (former.next()) {
-      if (piece->former.size() >= kPieceEntries || bytes >= kPieceBytes) add_piece();
-      FormerKv& one = piece->former.emplace_back();
-      one.number = former.number(0);
-      one.what.key = former.bytes(1);
-      if (!former.is_null(2)) one.what.value = former.bytes(2);
-      one.what.version = {former.number(3), former.bytes(4), static_cast<std::uint32_t>(former.number(5))};
-      if (former.number(6) != 0) one.what.ended = WallTime(std::chrono::milliseconds(former.number(6)));
-      if (former.signed_number(7) != sum_of(one))
-        return damaged("a former value of " + clean_text(one.what.key) + " is not as it was written");
-      one.what.is_proven = former.number(8) != 0;
-      bytes += one.what.key.size() + one.what.value.value_or("").size();
-    }
-    if (file.failed()) return fault(kCannot, file);
-  }
-  {
-    Statement entries(file, tables.contains("proofs") ? kSelectEntriesWithProofs : kSelectEntries);
-    while (entries.next()) {
-      if (piece->entries.size() >= kPieceEntries || bytes >= kPieceBytes) add_piece();
-      KeptKv& entry = piece->entries.emplace_back();
-      entry.key = entries.bytes(0);
-      if (!entries.is_null(1)) entry.value = entries.bytes(1);
-      entry.version = {entries.number(2), entries.bytes(3), static_cast<std::uint32_t>(entries.number(4))};
-      entry.ends_ms = entries.number(5);
-      entry.together = entries.number(6) != 0;
-      if (entries.signed_number(7) != sum_of(entry))
-        return damaged("the entry " + clean_text(entry.key) + " is not as it was written");
-      const bool is_partial = entries.number(9) != 0;
-      if (entries.signed_number(10) == sum_of_proof(entries.signed_number(7), entries.bytes(8), is_partial)) {
-        entry.proof = entries.bytes(8);
-        entry.is_partial = is_partial;
-      }
-      bytes += entry.key.size() + entry.value.value_or("").size() + entry.proof.size();
-    }
-    if (file.failed()) return fault(kCannot, file);
-  }
-  std::size_t found = 0;
-  for (const auto& one : pieces) found += one->entries.size();
-  if (!counted.empty() && counted != std::to_string(found))
-    return damaged("the number of its entries is " + std::to_string(found) + ", and should be " +
-                   clean_text(counted));
-  Statement known(
-      file, tables.contains("last_held")
-                ? "SELECT writer, life, until, later, sum, time FROM known LEFT JOIN last_held USING (writer, life)"
-                : "SELECT writer, life, until, later, sum, 0 FROM known");
-  while (known.next()) {
-    KnownKv& writer = piece->known.emplace_back();
-    writer = {known.bytes(0), static_cast<std::uint32_t>(known.number(1)), known.number(2),
-              later_in(known.bytes(3)), known.number(5)};
-    if (known.signed_number(4) != sum_of(writer))
-      return damaged("what is known of " + clean_text(writer.writer) + " is not as it was written");
-  }
-  if (file.failed()) return fault(kCannot, file);
-  if (tables.contains("last_held")) {
-    Statement horizon(file, "SELECT time FROM last_held WHERE length(writer) = 0");
-    if (horizon.next()) piece->horizon = horizon.number(0);
-    if (file.failed()) return fault(kCannot, file);
-  }
-  entries_ = static_cast<std::int64_t>(found);
+  Reader reader(*this, file);
+  auto pieces = reader.read();
+  if (pieces) entries_ = reader.entries();
   return pieces;
 }
 
@@ -474,7 +533,7 @@ Result<void> KvFile::open_to_write() {
   const int making = makes ? O_CREAT | O_EXCL : 0;
   if (const net::Fd made(::open(path_.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC | making, 0600)); !made.valid()) {
     if (errno == (makes ? EEXIST : ENOENT)) return changed_by_others();
-    return io_fault("cannot write " + path_, errno, setting_);
+    return io_error("cannot write " + path_, errno, setting_);
   }
   is_new_ = false;
   auto file = std::make_unique<Connection>(path_, SQLITE_OPEN_READWRITE);
@@ -482,7 +541,7 @@ Result<void> KvFile::open_to_write() {
   const std::string limit = "PRAGMA journal_size_limit=" + std::to_string(kLogKeptBytes);
   if (!file->run("PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL") || !file->run(limit.c_str()) ||
       !file->run("BEGIN") || !file->run(kSchema) || !file->run(kDeleteOrphans) || !file->run("COMMIT")) {
-    auto why = fault("cannot write ", *file);
+    auto why = make_failure("cannot write ", *file);
     file.reset();
     // Removes the empty file. At the next start it would count as a lost one.
     if (makes) is_new_ = ::unlink(path_.c_str()) == 0;
@@ -502,7 +561,7 @@ Result<void> KvFile::write(const KvToKeep& what) {
     look_at_log();
     return {};
   }
-  auto why = fault("cannot write ", file);
+  auto why = make_failure("cannot write ", file);
   file.run("ROLLBACK");
   return why;
 }

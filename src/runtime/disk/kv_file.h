@@ -45,6 +45,7 @@ class KvFile {
 
  private:
   class Connection;
+  class Reader;
   class Writer;
   Result<Pieces> read();
   Result<Pieces> read(const Connection& file);
@@ -52,7 +53,7 @@ class KvFile {
   void look_at_log();
   Failure<Error> damaged(const std::string& how) const;
   Failure<Error> changed_by_others() const;
-  Failure<Error> fault(std::string_view cannot, const Connection& file) const;
+  Failure<Error> make_failure(std::string_view cannot, const Connection& file) const;
 
   const std::string path_;
   const std::string setting_;

@@ -156,7 +156,7 @@ TEST_F(KvFileTest, a_file_of_a_version_that_kept_no_former_values_is_read) {
 TEST_F(KvFileTest, proofs_are_kept_and_go_with_their_entries) {
   KvToKeep what{
       .number = 1, .life = 7, .entries = {entry("a", "1"), entry("b", "2")}, .forgotten = {}, .known = {}};
-  for (KeptKv& one : what.entries) one.proof = std::string("\0\xff", 2) + one.key;
+  for (KeptKv& entry : what.entries) entry.proof = std::string("\0\xff", 2) + entry.key;
   what.entries[1].is_partial = true;
   what.former = {{1, {.key = "a", .value = "0", .version = {1, "n1", 7}, .is_proven = true}}, {2, {"a", "x", {}}}};
   KvFile file(path_, "data_dir");

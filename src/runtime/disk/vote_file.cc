@@ -79,4 +79,16 @@ Result<void> VoteFile::save(const KeptVote& vote) const {
   return replace_file(path_, pretty(object) + "\n", "--data-dir");
 }
 
+Result<VoteFile::ForJoin> VoteFile::load_for_join() const {
+  const auto vote = load();
+  if (vote) return ForJoin{*vote};
+  if (vote.error().code != Errc::invalid_argument) return Failure(vote.error());
+  return ForJoin{std::nullopt, describe(vote.error())};
+}
+
+VoteKept VoteFile::keep(const KeepVote& request) const {
+  const auto saved = save(request.vote);
+  return {request.name, request.number, saved ? "" : describe(saved.error())};
+}
+
 }  // namespace hearsay::disk

@@ -21,6 +21,16 @@ class VoteFile {
   Result<std::optional<KeptVote>> load() const;
   // Returns after the vote is on the disk. Errors: io.
   Result<void> save(const KeptVote& vote) const;
+
+  // The two steps of a driver. A member whose vote is lost begins as a new voter, with a warning. After an error
+  // the file may still hold a vote, so the member must not vote.
+  struct ForJoin {
+    std::optional<KeptVote> vote;
+    std::string warning{};
+  };
+  Result<ForJoin> load_for_join() const;
+  VoteKept keep(const KeepVote& request) const;
+
   const std::string& path() const { return path_; }
 
  private:

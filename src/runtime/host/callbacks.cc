@@ -99,7 +99,7 @@ std::string Callbacks::guarded(std::string_view whose, const std::function<void(
   } catch (...) {
     what = "something that is not a std::exception";
   }
-  // Without a log, the error goes to stderr: it is a fault of the application, whose author needs to see it.
+  // Without a log, the error goes to stderr: it is an error of the application, whose author needs to see it.
   const std::string line =
       std::string(whose) + " of the application threw: " + what + "; the host continues as if it had returned";
   if (log_ && whose != "HostOptions::log") {

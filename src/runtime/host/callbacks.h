@@ -40,7 +40,7 @@ class Callbacks : public std::enable_shared_from_this<Callbacks> {
   void silence();
 
   void log(LogLevel level, std::string_view line);
-  // Calls `work`, and logs an exception as a fault of `whose`. Returns the exception's text; empty: none.
+  // Calls `work`, and logs an exception as an error of `whose`. Returns the exception's text; empty: none.
   std::string guarded(std::string_view whose, const std::function<void()>& work);
 
  private:

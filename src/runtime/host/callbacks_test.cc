@@ -41,7 +41,7 @@ TEST(Callbacks, a_loop_that_stands_still_is_not_buried_in_notices) {
   EXPECT_EQ(ends, 0);
 }
 
-TEST(Callbacks, a_fault_is_told_on_stderr_where_nobody_listens) {
+TEST(Callbacks, an_error_is_told_on_stderr_where_nobody_listens) {
   const auto callbacks = std::make_shared<Callbacks>(nullptr, nullptr);
   ::testing::internal::CaptureStderr();
   callbacks->run([] { throw std::runtime_error("oops"); });

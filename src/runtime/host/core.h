@@ -1,28 +1,30 @@
-// One member on an event loop: its sockets, its waiting commands, its listeners, and the snapshot of the members.
+// One member on an event loop. It passes commands to the node, and passes the node's notices to the callers that
+// wait for them and to the listeners.
 //
-// Other threads reach the node in two ways only: they post work to the loop, and they read snapshots of the
-// members, which the loop's thread builds. A reader causes a new snapshot if the members have changed since the
-// last one, and that one is older than kSnapshotAge, or older than the latest notice or end of a command. So a
-// reader that was told of a change also sees it.
+// Other threads reach the node in two ways only: they post work to the loop, and they read a MemberSnapshot. The
+// Advertiser looks after the node's address, and the Saver writes to the disk. start.cc starts the member, and
+// hand_over.cc prepares its end.
 #pragma once
 
 #include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/thread_pool.hpp>
-#include <chrono>
+#include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "hearsay/kv.h"
+#include "runtime/host/advertiser.h"
 #include "runtime/host/callbacks.h"
+#include "runtime/host/lifetime.h"
+#include "runtime/host/listeners.h"
+#include "runtime/host/member_snapshot.h"
 #include "runtime/host/on_loop.h"
-#include "runtime/host/own_address.h"
 #include "runtime/host/persistence.h"
+#include "runtime/host/saver.h"
 #include "runtime/net/pool.h"
 
 namespace hearsay::host {
@@ -31,13 +33,7 @@ namespace asio = boost::asio;
 
 class Core : public std::enable_shared_from_this<Core> {
  public:
-  using Members = std::shared_ptr<const std::vector<Member>>;
-  struct Listener {
-    std::function<void(const Notice&)> hear;
-    std::function<void()> on_missed{};  // called when notices were missed; may be null
-    bool removed = false;               // changed and read where callbacks run
-  };
-  using Listening = std::shared_ptr<Listener>;
+  using Members = MemberSnapshot::Members;
   // The functions to call at the end of a command, and for the parts of its answer.
   struct Waiting {
     std::function<void(const CommandDone&)> done;
@@ -46,6 +42,8 @@ class Core : public std::enable_shared_from_this<Core> {
 
   Core(asio::io_context& loop, HostOptions& options);
 
+  // Callbacks hold `owner` while they run. REQUIRES: called before open().
+  void set_owner(std::weak_ptr<const void> owner) { lifetime_.set_owner(std::move(owner)); }
   // Binds the sockets and makes the node. On any thread, before everything else. `persistence` may be null.
   std::optional<Error> open(HostOptions& options, std::shared_ptr<Persistence> persistence);
 
@@ -67,12 +65,12 @@ class Core : public std::enable_shared_from_this<Core> {
   // Sets `id` to that of the command, for Withdraw.
   void ask(std::any what, const std::shared_ptr<CommandId>& id, std::function<void(Result<AnyAnswer>)> done,
            std::function<void(const std::any&)> part);
-  void add_listener(Listening listener) { listeners_.push_back(std::move(listener)); }
-  void remove_listener(const Listening& listener) { std::erase(listeners_, listener); }
+  void add_listener(Listening listener) { listeners_.add(std::move(listener)); }
+  void remove_listener(const Listening& listener) { listeners_.remove(listener); }
   void attach(std::weak_ptr<Companion> companion);
   // The members now, never an older snapshot.
   Members members_now() {
-    expire_snapshot();
+    snapshot_.expire();
     return members();
   }
   void use(const std::function<void(Node&, Now)>& work);
@@ -92,22 +90,26 @@ class Core : public std::enable_shared_from_this<Core> {
 
   bool on_loop() const { return loop_.get_executor().running_in_this_thread(); }
   asio::io_context& loop() const { return loop_; }
-  void stop_soon() { stopping_ = true; }
+  void stop_soon() { lifetime_.stop(); }
   // The program has told this node to leave, or to join again.
   void set_leaves(bool leaves) { leaves_ = leaves; }
   const Address& bound() const { return pool_.bound(); }
-  Address advertised() const {
-    const std::lock_guard lock(mutex_);
-    return advertised_;
-  }
+  Address advertised() const { return advertiser_.advertised(); }
   Callbacks& callbacks() const { return *callbacks_; }
   // Adds members of the previous run to the contacts.
   void add_remembered(Config& config) const;
   Members members();
 
  private:
-  // Decides where changes of the keyring are saved, if anywhere, and loads the saved keys.
-  std::optional<Error> open_keyring(HostOptions& options);
+  // The steps of open() and begin().
+  Config complete_config(Config config) const;
+  std::optional<Error> continue_last_run(net::PooledNodeOptions& options);
+  void connect_outputs(net::PooledNodeOptions& options);
+  void restore_saved_state();
+  void look_for_seeds();
+  // Passes the invitation file's text to the node, until the node has an identity. In invitation_file.cc.
+  void watch_invitation_file();
+
   bool has_left() const;
   // The parts of hand_over().
   class Ending;
@@ -117,78 +119,38 @@ class Core : public std::enable_shared_from_this<Core> {
   void hand_over_identities(const std::shared_ptr<Ending>& ending);
   void hand_over_files(const std::shared_ptr<Ending>& ending);
   void repeat_soon(void (Core::*part)(const std::shared_ptr<Ending>&), const std::shared_ptr<Ending>& ending);
-  void look_for_seeds();
-  // Watches this machine's addresses, which may change, until the end.
-  void watch_addresses();
-  void look_at_addresses();
-  // Watches the address of the advertised host name until the end.
-  void watch_host();
-  // Passes each new text of the invitation's file to the node, until that has an identity. In invitation_file.cc.
-  void watch_invitation_file();
+
   // Tells the others the new address of this node.
-  void advertise(const Address& next);
-  // The addresses of this machine at which this node answers, besides the advertised one.
-  std::vector<Address> own_addresses(const std::vector<Address>& machine) const;
-  // Which of this machine's addresses may be advertised, and which of them reach peers.
-  LocalAddresses local_addresses();
-  // Addresses of a few peers: of those that this node looks for.
-  std::vector<Address> some_peers() const;
+  void announce_address();
   void on_notice(const Notice& notice);
   // Passes on the notices that have waited for the disk.
   void release_notices();
   void pass_on(const Notice& notice);
-  void deliver_notice(const Notice& notice);
-  // Gives the node the saved shared configuration.
-  void restore_kv();
-  void save_kv(const SaveKv& save);
-  void save_identity();
-  // Where what waits for the disk is done, one after the other.
-  asio::thread_pool& disk_thread();
   void end_command(const CommandDone& end);
   void hear_part(const PartOfAnswer& part);
 
-  Members snapshot() const;
-  bool snapshot_serves() const;
-  void expire_snapshot();
-  void build_snapshot();
-
+  // Each part refers to members above it, which therefore outlive it.
   asio::io_context& loop_;
+  Lifetime lifetime_;
   const std::shared_ptr<Callbacks> callbacks_;
   net::Pool pool_;
   std::shared_ptr<net::PooledNode> pooled_;
-  asio::steady_timer address_timer_;
-  asio::steady_timer host_timer_;
+  Advertiser advertiser_;
   asio::steady_timer invitation_timer_;
   std::string invitation_file_;
-  Address wanted_;         // the configured address to advertise; invalid: choose one
-  std::string interface_;  // whose address is advertised; empty: any interface
-  std::string host_;       // the host name whose address is advertised; empty: none
-  std::vector<Address> also_at_;
-  unsigned missed_looks_ = 0;  // checks since the advertised address was last on this machine
-  BetterAddress better_;
   std::vector<std::string> seeds_;
   std::shared_ptr<Persistence> persistence_;  // null: nothing is saved
-  std::function<Result<void>(const std::vector<Bytes>& keys)> keep_keys_;
-  bool program_saves_keys_ = false;        // with HostOptions::save_keys
-  std::optional<asio::thread_pool> disk_;  // made at first use
-  std::vector<Listening> listeners_;
+  Saver saver_;
+  Listeners listeners_;
+  MemberSnapshot snapshot_;
   std::weak_ptr<Companion> companion_;
   std::map<std::uint64_t, Waiting> waiting_;
   std::map<std::uint64_t, std::vector<KeyAnswer>> key_answers_;              // of commands that have not ended
   std::map<std::uint64_t, std::shared_ptr<Result<Explanation>>> explained_;  // by the number of the command
   std::uint64_t next_command_ = 1;
   bool defunct_ = false;
-  std::atomic<bool> stopping_ = false;
   std::atomic<bool> leaves_ = false;
-  std::optional<Error> lost_at_leave_;     // what the last leave could not hand over
-  std::atomic<std::uint64_t> missed_ = 0;  // notices that were dropped, and not yet reported
-
-  std::atomic<std::uint64_t> version_ = 0;  // current version of the members
-  mutable std::mutex mutex_;                // guards the members below
-  Address advertised_;                      // written only by the loop's thread
-  Members snapshot_;
-  std::uint64_t snapshot_version_ = 0;
-  std::chrono::steady_clock::time_point snapshot_at_;
+  std::optional<Error> lost_at_leave_;  // what the last leave could not hand over
 };
 
 // The error of commands that the host's end interrupted.

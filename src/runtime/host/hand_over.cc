@@ -49,14 +49,14 @@ class Core::Ending {
   std::optional<Error> first_loss_;
 };
 
-bool Core::has_left() const { return !stopping_ && !defunct_ && pooled_->node().info().has_left; }
+bool Core::has_left() const { return !lifetime_.is_stopping() && !defunct_ && pooled_->node().info().has_left; }
 
 void Core::hand_over(Host::Done done) {
   const auto ending = std::make_shared<Ending>(*this, std::move(done));
   ending->begin_part();  // so that it does not end before all parts have begun
   if (has_left()) {
     ending->repeat(lost_at_leave_);
-  } else if (!stopping_ && !defunct_) {
+  } else if (!lifetime_.is_stopping() && !defunct_) {
     hand_over_events(ending);
     hand_over_writes(ending);
     ending->begin_part();
@@ -84,7 +84,7 @@ void Core::hand_over_writes(const std::shared_ptr<Ending>& ending) {
 // Only this node can find out which members of its zone have failed. If each member of a zone ended sooner, the
 // zone would stay cut off, and all of them would stay alive.
 void Core::hand_over_verdicts(const std::shared_ptr<Ending>& ending) {
-  const bool is_checking = !stopping_ && !defunct_ &&
+  const bool is_checking = !lifetime_.is_stopping() && !defunct_ &&
                            std::ranges::any_of(pooled_->node().read(ReadZones{}), &ZoneInfo::is_being_checked);
   if (!is_checking || std::chrono::steady_clock::now() >= ending->deadline) return ending->end_part();
   repeat_soon(&Core::hand_over_verdicts, ending);
@@ -123,12 +123,12 @@ void Core::hand_over_identities(const std::shared_ptr<Ending>& ending) {
 void Core::hand_over_only_files(Host::Done done) {
   const auto ending = std::make_shared<Ending>(*this, std::move(done));
   ending->begin_part();
-  if (stopping_ || defunct_ || has_left()) return ending->end_part();
+  if (lifetime_.is_stopping() || defunct_ || has_left()) return ending->end_part();
   hand_over_files(ending);
 }
 
 void Core::hand_over_files(const std::shared_ptr<Ending>& ending) {
-  const auto companion = stopping_ ? nullptr : companion_.lock();
+  const auto companion = lifetime_.is_stopping() ? nullptr : companion_.lock();
   if (companion == nullptr) return ending->end_part();
   Companion::OnlyHere files;
   use([&](Node& node, Now now) { files = companion->find_only_here(node, now); });

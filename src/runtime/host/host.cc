@@ -74,6 +74,12 @@ std::function<void(Args...)> on_asio_loop(Deliver deliver, std::weak_ptr<void> h
   };
 }
 
+// The core is released first, because its timers and sockets refer to the loop.
+struct CoreWithLoop {
+  std::shared_ptr<asio::io_context> loop;
+  std::shared_ptr<Core> core;
+};
+
 // Sends all callbacks to HostOptions::loop, and keeps that running while the result exists.
 std::shared_ptr<void> use_asio_loop(HostOptions& options) {
   std::shared_ptr<void> running = options.loop.keep_running();
@@ -119,6 +125,8 @@ struct Host::Impl {
   std::shared_ptr<void> keeps_asio_loop;       // see HostOptions::loop
   std::shared_ptr<asio::io_context> own_loop;  // null: the loop belongs to somebody else
   std::shared_ptr<Core> core;
+  // The same, but it holds the loop, too. A callback on another thread may outlast the host, so it locks this one.
+  std::shared_ptr<Core> core_with_loop;
   std::thread thread;
   std::atomic<bool> has_companion = false;
 
@@ -142,6 +150,9 @@ struct Host::Impl {
       return fail(Errc::io, std::string("no event loop for the host: ") + error.what(),
                   "raise the limit of open files ('ulimit -n')");
     }
+    impl->core_with_loop = {std::make_shared<CoreWithLoop>(CoreWithLoop{impl->own_loop, impl->core}),
+                            impl->core.get()};
+    impl->core->set_owner(impl->core_with_loop);
     if (auto error = impl->core->open(options, std::move(persistence))) return Failure(*std::move(error));
 
     asio::post(*loop, [core = impl->core] { core->begin(); });
@@ -190,12 +201,14 @@ struct Host::Impl {
     return fail(Errc::timed_out, "it did not finish in the given time, and continues", "wait for longer");
   }
   // Returns a function that removes the listener. After it has returned, the listener gets nothing more.
-  std::function<void()> remover_of(const Core::Listening& listening) const {
-    return [core = std::weak_ptr(core), listening] {
+  std::function<void()> remover_of(const host::Listening& listening) const {
+    return [core = std::weak_ptr(core_with_loop), listening] {
       const auto held = core.lock();
       if (!held) return;
       held->callbacks().between([&] { listening->removed = true; });
-      asio::post(held->loop(), [held, listening] { held->remove_listener(listening); });
+      asio::post(held->loop(), [core, listening] {
+        if (const auto again = core.lock()) again->remove_listener(listening);
+      });
     };
   }
   Result<std::uint32_t> finish(std::function<Command(CommandId)> make, Duration patience) const {
@@ -351,7 +364,7 @@ std::function<void()> Host::ask_any(std::any command, AnyDone done, AnyPart part
   }
   asio::post(core->loop(), [core, command = std::move(command), id, done = outside(*core, std::move(done)),
                             part = in_turn(*core, std::move(hear))] { core->ask(command, id, done, part); });
-  return [core = std::weak_ptr(core), id, withdrawn] {
+  return [core = std::weak_ptr(impl_->core_with_loop), id, withdrawn] {
     const auto held = core.lock();
     if (!held) return;
     held->callbacks().between([&] { *withdrawn = true; });
@@ -398,7 +411,7 @@ void Host::reconfigure(Config config, Done done) {
 }
 
 std::function<void()> Host::on_notice(std::function<void(const Notice&)> listener) {
-  const auto listening = std::make_shared<Core::Listener>(Core::Listener{std::move(listener)});
+  const auto listening = std::make_shared<host::Listener>(host::Listener{std::move(listener)});
   // The listener is registered when this returns. So a caller that then reads the members misses no change.
   impl_->wait_for([&](Core& there) {
     there.add_listener(listening);
@@ -409,14 +422,14 @@ std::function<void()> Host::on_notice(std::function<void(const Notice&)> listene
 
 std::function<void()> Host::subscribe(OnMembers listener) {
   const auto& core = impl_->core;
-  const auto tell = [core = std::weak_ptr(core), listener](const MemberChange* change) {
+  const auto tell = [core = std::weak_ptr(impl_->core_with_loop), listener](const MemberChange* change) {
     if (const auto held = core.lock()) listener(MemberList(held->members()), change);
   };
   const auto hear = [tell](const Notice& notice) {
     if (const auto* change = notice.as<MemberChange>()) tell(change);
     if (notice.as<ZoneChanged>() != nullptr) tell(nullptr);
   };
-  const auto listening = std::make_shared<Core::Listener>(Core::Listener{hear, [tell] { tell(nullptr); }});
+  const auto listening = std::make_shared<host::Listener>(host::Listener{hear, [tell] { tell(nullptr); }});
   // Posted even on the loop's thread, where only some notices of the current input may have been delivered.
   asio::post(core->loop(), [core, listening, listener = std::move(listener)] {
     core->add_listener(listening);

@@ -280,7 +280,7 @@ TEST(host, many_threads_may_ask_at_once) {
   for (auto& reader : readers) reader.join();
 }
 
-TEST(host, a_fault_of_the_node_is_reported_and_survived) {
+TEST(host, an_error_of_the_node_is_reported_and_survived) {
   std::vector<std::string> errors;
   std::promise<void> said;
   HostOptions options = quick("a");
@@ -336,11 +336,11 @@ TEST(host, it_may_be_destroyed_in_its_own_callback) {
 
 TEST(host, a_notice_is_in_what_its_hearer_then_sees) {
   auto a = started(quick("a"));
-  std::atomic<int> faults = 0, heard = 0;
+  std::atomic<int> errors = 0, heard = 0;
   a->on_notice([&](const Notice& notice) {
     const auto* change = std::get_if<MemberChange>(&notice.body);
     if (change == nullptr || change->what != MemberChange::What::joined) return;
-    if (!sees(*a, change->member.name, Status::alive)) ++faults;
+    if (!sees(*a, change->member.name, Status::alive)) ++errors;
     ++heard;
   });
   std::vector<std::unique_ptr<Host>> others;
@@ -349,7 +349,7 @@ TEST(host, a_notice_is_in_what_its_hearer_then_sees) {
     ASSERT_TRUE(join(*others.back(), to_string(a->advertised())));
   }
   EXPECT_TRUE(eventually([&] { return heard == 4; }));
-  EXPECT_EQ(faults, 0);
+  EXPECT_EQ(errors, 0);
   a.reset();
 }
 
@@ -659,6 +659,20 @@ TEST(host, it_may_be_destroyed_by_a_callback_on_the_loop_of_its_embedder) {
   options.deliver = loop.deliver();
   auto a = started(std::move(options));
   a->set_tags({}, [&](const auto&) { a.reset(); });
+  EXPECT_TRUE(loop.run_until([&] { return a == nullptr; }));
+}
+
+TEST(host, a_listener_on_the_loop_of_its_embedder_may_destroy_it_and_then_unsubscribe) {
+  Loop loop;
+  HostOptions options = quick("a");
+  options.deliver = loop.deliver();
+  auto a = started(std::move(options));
+  std::function<void()> unsubscribe;
+  unsubscribe = a->on_notice([&](const Notice&) {
+    a.reset();
+    unsubscribe();
+  });
+  a->set_tags({{"k", "v"}}, [](const auto&) {});
   EXPECT_TRUE(loop.run_until([&] { return a == nullptr; }));
 }
 

@@ -40,12 +40,12 @@ std::string show_advertise(const MemberConfig& c) {
 
 settings::Read read_encrypt(const settings::Input& in, MemberConfig& c) {
   const auto* word = std::get_if<std::string>(&in.given.value);
-  if (word == nullptr) return settings::Complaint{"the value is not a string", "put it in quotes"};
+  if (word == nullptr) return settings::ValueError{"the value is not a string", "put it in quotes"};
   const auto key = base::from_base64(base::unquote(*word));
-  if (!key) return settings::Complaint{"the key is not base64", "use the output of `hearsay keygen` as it is"};
+  if (!key) return settings::ValueError{"the key is not base64", "use the output of `hearsay keygen` as it is"};
   if (key->size() != 16 && key->size() != 24 && key->size() != 32) {
-    return settings::Complaint{"the key is " + std::to_string(key->size()) + " bytes long, not 16, 24 or 32",
-                               "use the output of `hearsay keygen`"};
+    return settings::ValueError{"the key is " + std::to_string(key->size()) + " bytes long, not 16, 24 or 32",
+                                "use the output of `hearsay keygen`"};
   }
   c.node.crypto.keys = {*key};
   return std::nullopt;
@@ -57,7 +57,7 @@ std::string show_encrypt(const MemberConfig& c) {
 }
 
 settings::Read take_invitation(std::string text, MemberConfig& c) {
-  if (const auto fault = fault_of_invitation(text)) return settings::Complaint{fault->cause, fault->cure};
+  if (const auto error = fault_of_invitation(text)) return settings::ValueError{error->cause, error->cure};
   c.node.invitation = std::move(text);
   return std::nullopt;
 }

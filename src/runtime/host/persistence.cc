@@ -19,10 +19,10 @@ Result<std::shared_ptr<Persistence>> Persistence::open(HostOptions& options, std
   auto identity = persistence->dir_->load_identity();
   if (!identity) return Failure(identity.error());
   persistence->identity_ = *std::move(identity);
-  if (auto fault = persistence->read(options)) return Failure(*std::move(fault));
-  if (auto fault = persistence->read_keys(options)) return Failure(*std::move(fault));
+  if (auto error = persistence->read(options)) return Failure(*std::move(error));
+  if (auto error = persistence->read_keys(options)) return Failure(*std::move(error));
   if (options.kv_on_disk) {
-    if (auto fault = persistence->read_kv()) return Failure(*std::move(fault));
+    if (auto error = persistence->read_kv()) return Failure(*std::move(error));
   }
   // Must be on the disk before the node uses its incarnation.
   if (const auto written = persistence->dir_->save(persistence->keeper_->state()); !written)
@@ -110,14 +110,14 @@ std::optional<Error> Persistence::read_kv() {
 }
 
 void Persistence::log_save(const Result<void>& result) {
-  const std::string fault = result ? std::string() : result.error().cause + "; " + result.error().cure;
-  if (fault == last_fault_) return;
+  const std::string error = result ? std::string() : result.error().cause + "; " + result.error().cure;
+  if (error == last_error_) return;
   if (result) {
     log_(LogLevel::info, "the state is saved again");
   } else {
-    log_(LogLevel::error, fault + "; a restart now would use older state");
+    log_(LogLevel::error, error + "; a restart now would use older state");
   }
-  last_fault_ = fault;
+  last_error_ = error;
 }
 
 std::vector<Command> Persistence::begin(asio::io_context& loop, const Node& node, LogSink log,
@@ -133,7 +133,7 @@ std::vector<Command> Persistence::begin(asio::io_context& loop, const Node& node
           if (const auto self = weak.lock()) self->log_save(result);
         });
       });
-  if (!last_fault_.empty()) writer_->save(keeper_->state());
+  if (!last_error_.empty()) writer_->save(keeper_->state());
   auto commands = keeper_->begin(clock_.now().steady);
   set_timer();
   return commands;

@@ -90,7 +90,7 @@ class Persistence : public std::enable_shared_from_this<Persistence> {
   std::shared_ptr<disk::KvFile> kv_file_;
   disk::KvFile::Pieces kv_;
   std::optional<Bytes> identity_;
-  std::string last_fault_;
+  std::string last_error_;
   LogSink log_;
   std::function<void()> on_release_;
   const Node* node_ = nullptr;  // null: before begin() and after end()

@@ -47,13 +47,13 @@ class PersistenceTest : public testing::Test {
     options.log = [this](LogLevel level, std::string_view line) {
       if (level < LogLevel::warning) return;
       const std::lock_guard lock(mutex_);
-      complaints_.emplace_back(line);
+      errors_.emplace_back(line);
     };
     return options;
   }
-  std::vector<std::string> complaints() {
+  std::vector<std::string> errors() {
     const std::lock_guard lock(mutex_);
-    return std::exchange(complaints_, {});
+    return std::exchange(errors_, {});
   }
   static void until(const std::function<bool()>& is_so) {
     const auto end = std::chrono::steady_clock::now() + net::kPatience;
@@ -65,7 +65,7 @@ class PersistenceTest : public testing::Test {
 
   fs::path root_;
   std::mutex mutex_;
-  std::vector<std::string> complaints_;
+  std::vector<std::string> errors_;
 };
 
 TEST_F(PersistenceTest, the_next_life_goes_on_where_the_last_one_ended) {
@@ -129,15 +129,14 @@ TEST_F(PersistenceTest, a_directory_is_for_one_host_at_a_time) {
 TEST_F(PersistenceTest, a_damaged_file_is_put_aside_and_a_disk_that_fails_later_is_told) {
   Host::start(options("a")).value();
   std::ofstream(root_ / "a" / "state.json") << "{\"form";
-  complaints();
+  errors();
   auto a = Host::start(options("a")).value();
-  EXPECT_THAT(complaints(),
-              Contains(AllOf(HasSubstr("is damaged"), HasSubstr("continues without its saved state"))));
+  EXPECT_THAT(errors(), Contains(AllOf(HasSubstr("is damaged"), HasSubstr("continues without its saved state"))));
   a.reset();
 
   fs::create_directory(root_ / "a" / "state.json.new");  // makes writing fail, even for root
   a = Host::start(options("a")).value();
-  EXPECT_THAT(complaints(), Contains(AllOf(HasSubstr("cannot write"), HasSubstr("older state"))));
+  EXPECT_THAT(errors(), Contains(AllOf(HasSubstr("cannot write"), HasSubstr("older state"))));
 }
 
 TEST_F(PersistenceTest, the_cluster_s_configuration_is_there_after_a_restart_and_no_listener_hears_of_the_disk) {
@@ -167,10 +166,10 @@ TEST_F(PersistenceTest, a_damaged_configuration_is_put_aside_as_a_whole) {
   ASSERT_TRUE(a->ask(WriteKv{{{"app/limit", "250"}}}, net::kPatience));
   a.reset();
   fs::resize_file(root_ / "a" / "kv.db", 5000);
-  complaints();
+  errors();
   a = Host::start(options("a")).value();
-  EXPECT_THAT(complaints(), Contains(AllOf(HasSubstr("kv.db is damaged"), HasSubstr("it is now"),
-                                           HasSubstr("other members give to it again"))));
+  EXPECT_THAT(errors(), Contains(AllOf(HasSubstr("kv.db is damaged"), HasSubstr("it is now"),
+                                       HasSubstr("other members give to it again"))));
   EXPECT_FALSE(a->read(ReadKv{"app/limit"}));
   EXPECT_TRUE(a->ask(WriteKv{{{"app/limit", "251"}}}, net::kPatience));
   EXPECT_TRUE(fs::exists(root_ / "a" / "kv.db"));
@@ -220,7 +219,7 @@ TEST_F(PersistenceTest, changed_keys_count_until_the_program_brings_others) {
   a.reset();
   a = start({old});
   EXPECT_EQ(keys_of(*a), changed_text);
-  EXPECT_THAT(complaints(), testing::Not(Contains(HasSubstr("not kept"))));
+  EXPECT_THAT(errors(), testing::Not(Contains(HasSubstr("not kept"))));
 
   // The configuration follows late, and names a key that was replaced meanwhile.
   ASSERT_TRUE(change(*a, KeyAction::install, newest));
@@ -230,13 +229,13 @@ TEST_F(PersistenceTest, changed_keys_count_until_the_program_brings_others) {
   a.reset();
   a = start({changed});
   EXPECT_EQ(keys_of(*a), newest_text);
-  EXPECT_THAT(complaints(), Contains(HasSubstr("was removed from the cluster")));
+  EXPECT_THAT(errors(), Contains(HasSubstr("was removed from the cluster")));
   a.reset();
   a = start({other, old});
   EXPECT_EQ(keys_of(*a).size(), 2u);
   a.reset();
   start({});
-  EXPECT_THAT(complaints(), Contains(HasSubstr("had keys, and now runs without")));
+  EXPECT_THAT(errors(), Contains(HasSubstr("had keys, and now runs without")));
 
   std::ofstream(root_ / "a" / "keys.json") << "[]";
   HostOptions damaged = options("a");

@@ -123,8 +123,9 @@ bool is_private(const Address& address) {
 
 Address pick_bind(const std::vector<Address>& machine) {
   const auto is_reached = [](const Address& address) { return !address.is_loopback() && !is_link_local(address); };
-  const bool v4 = std::ranges::any_of(machine, [&](const Address& one) { return one.is_v4() && is_reached(one); });
-  const bool v6 = std::ranges::any_of(machine, [](const Address& one) { return !one.is_v4(); });
+  const bool v4 =
+      std::ranges::any_of(machine, [&](const Address& address) { return address.is_v4() && is_reached(address); });
+  const bool v6 = std::ranges::any_of(machine, [](const Address& address) { return !address.is_v4(); });
   return parse_address(v4 || !v6 ? "0.0.0.0" : "::").value();
 }
 
@@ -178,8 +179,8 @@ Address pick_of_host(std::string_view host, const std::vector<Address>& found, c
   if (::gethostname(own_name, sizeof own_name - 1) != 0) own_name[0] = 0;
   const auto machine = machine_addresses(Bridges::without);
   Address first;
-  for (const Address& one : found) {
-    const Address meant = meant_by(host, one, own_name, machine);
+  for (const Address& address : found) {
+    const Address meant = meant_by(host, address, own_name, machine);
     if (same_ip(meant, present)) return meant;
     if (!first.valid()) first = meant;
   }
@@ -202,9 +203,9 @@ Result<Place, NoPlace> find_place(std::string_view text, std::uint16_t default_p
   }
   // The system's resolver reads "1.2.3" as 1.2.0.3, but it is more likely an address with a number missing.
   if (parts->host.find_first_not_of("0123456789.") == std::string::npos) return Failure(address.error());
-  const Resolved resolved = Resolver::system_lookup(parts->host, parts->port, true, true);
+  const auto [resolved, is_temporary_error] = ask_system_resolver(parts->host, parts->port, true, true);
   if (!resolved.addresses.empty()) return Place{pick_of_host(parts->host, resolved.addresses, {}), {}, parts->host};
-  const bool may_come = may_be_interface(parts->host) || Resolver::may_know_later(resolved);
+  const bool may_come = may_be_interface(parts->host) || is_temporary_error;
   return Failure(
       NoPlace({Errc::not_found,
                "\"" + parts->host +

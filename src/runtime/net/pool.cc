@@ -117,11 +117,11 @@ std::span<const Address> PooledNode::resolved(const std::string& host) const {
 }
 
 void PooledNode::perform(const SaveKeys& action) {
-  const auto done = [pooled = self_, &loop = pool_->loop_, call = action.call](std::string fault) {
-    asio::post(loop, [pooled, call, fault = std::move(fault)] {
+  const auto done = [pooled = self_, &loop = pool_->loop_, call = action.call](std::string error) {
+    asio::post(loop, [pooled, call, error = std::move(error)] {
       const auto self = pooled.lock();
       if (self == nullptr) return;
-      self->input([&](Node& node, Now now) { node.on_reply(now, call, Saved{fault}); });
+      self->input([&](Node& node, Now now) { node.on_reply(now, call, Saved{error}); });
     });
   };
   options_.save_keys(action.keys, done);
@@ -291,10 +291,10 @@ void Pool::on_datagram(const Address& to, const Address& from, ByteView bytes) {
   pooled->on_datagram(to, from, bytes);
 }
 
-void Pool::on_send_failed(const Address& from, const Address& to, NetFault fault) {
+void Pool::on_send_failed(const Address& from, const Address& to, NetFault error) {
   PooledNode* pooled = find(from);
   if (pooled == nullptr) return;  // removed meanwhile
-  pooled->input([&](Node& node, Now now) { node.on_send_failed(now, to, fault); });
+  pooled->input([&](Node& node, Now now) { node.on_send_failed(now, to, error); });
 }
 
 void Pool::on_accept(Fd fd, const Address& local, const Address& peer) {

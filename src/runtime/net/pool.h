@@ -34,7 +34,7 @@ class Pool;
 
 // Saves a keyring for the next start, the encrypting key first. Calls `done` once, at once or later, from any
 // thread: with an empty string if the keys are saved, otherwise with what went wrong.
-using SaveKeysWith = std::function<void(std::vector<Bytes> keys, std::function<void(std::string fault)> done)>;
+using SaveKeysWith = std::function<void(std::vector<Bytes> keys, std::function<void(std::string error)> done)>;
 
 struct PooledNodeOptions {
   Config config;  // with a valid `advertise`; port 0: that of the pool
@@ -137,7 +137,7 @@ class Pool final : DatagramHandler, AcceptHandler {
  private:
   friend class PooledNode;
   void on_datagram(const Address& to, const Address& from, ByteView bytes) override;
-  void on_send_failed(const Address& from, const Address& to, NetFault fault) override;
+  void on_send_failed(const Address& from, const Address& to, NetFault error) override;
   void on_accept(Fd fd, const Address& local, const Address& peer) override;
   void on_accept_error(const std::string& why) override;
   void schedule(PooledNode& pooled);

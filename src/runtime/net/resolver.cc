@@ -74,11 +74,12 @@ std::vector<Address> in_order(std::vector<Address> found) {
   return found;
 }
 
-Resolved Resolver::system_lookup(const std::string& host, std::uint16_t port, bool v4, bool v6) {
+SystemAnswer ask_system_resolver(const std::string& host, std::uint16_t port, bool v4, bool v6) {
   if (host.find_first_not_of("0123456789.") == std::string::npos) {
     for (const std::string& part : base::split_at(host, ".")) {
       if (part.starts_with('0') && base::to_number<unsigned>(part) > 7u)
-        return {{}, host + ": the system reads " + part + " as an octal number; remove the leading zeros"};
+        return {
+            Resolved{{}, host + ": the system reads " + part + " as an octal number; remove the leading zeros"}};
     }
   }
   addrinfo wanted{};
@@ -87,7 +88,8 @@ Resolved Resolver::system_lookup(const std::string& host, std::uint16_t port, bo
   addrinfo* list = nullptr;
   const int error = ::getaddrinfo(host.c_str(), nullptr, &wanted, &list);
   if (error != 0) {
-    return {{}, host + ": " + (error == EAI_SYSTEM ? system_message(errno) : ::gai_strerror(error))};
+    return {Resolved{{}, host + ": " + (error == EAI_SYSTEM ? system_message(errno) : ::gai_strerror(error))},
+            error == EAI_AGAIN};
   }
   std::vector<Address> found;
   for (const addrinfo* entry = list; entry != nullptr; entry = entry->ai_next) {
@@ -100,12 +102,12 @@ Resolved Resolver::system_lookup(const std::string& host, std::uint16_t port, bo
   }
   ::freeaddrinfo(list);
   found = in_order(std::move(found));
-  if (found.empty()) return {{}, host + ": has no address that this node can dial"};
-  return {std::move(found), {}};
+  if (found.empty()) return {Resolved{{}, host + ": has no address that this node can dial"}};
+  return {Resolved{std::move(found), {}}};
 }
 
-bool Resolver::may_know_later(const Resolved& resolved) {
-  return resolved.why.ends_with(::gai_strerror(EAI_AGAIN));
+Resolved Resolver::system_lookup(const std::string& host, std::uint16_t port, bool v4, bool v6) {
+  return ask_system_resolver(host, port, v4, v6).resolved;
 }
 
 Resolver::Resolver(asio::io_context& loop, bool v4, bool v6, SocketCounters& counters, Lookup lookup)

@@ -19,6 +19,13 @@ namespace hearsay::net {
 // Leaves out link-local IPv6 addresses without an interface, which cannot be dialled.
 std::vector<Address> in_order(std::vector<Address> found);
 
+struct SystemAnswer {
+  Resolved resolved;
+  bool is_temporary_error = false;  // no name server answered, so the name may exist
+};
+// Asks the system's resolver, and blocks.
+SystemAnswer ask_system_resolver(const std::string& host, std::uint16_t port, bool v4, bool v6);
+
 class Resolver {
  public:
   static constexpr std::size_t kThreadsMax = 4;
@@ -37,9 +44,6 @@ class Resolver {
   void resolve(std::string host, std::uint16_t port, std::function<void(Resolved)> done);
 
   static Resolved system_lookup(const std::string& host, std::uint16_t port, bool v4, bool v6);
-  // True if no name server answered, false if one said that the name does not exist. REQUIRES: an answer of
-  // system_lookup without addresses.
-  static bool may_know_later(const Resolved& resolved);
 
  private:
   struct Shared;

@@ -105,7 +105,7 @@ Fd::~Fd() {
 
 std::string system_message(int error) { return std::generic_category().message(error); }
 
-NetFault fault_of(int error, Said said) {
+NetFault classify_errno(int error, Said said) {
   switch (error) {
     case ECONNREFUSED:
     case ECONNRESET:

@@ -66,7 +66,7 @@ std::string system_message(int error);
 // Who reported a failure: our own system when we sent or connected, or the network some time later.
 enum class Said { at_once, later };
 // What such an error says about the peer.
-NetFault fault_of(int error, Said said);
+NetFault classify_errno(int error, Said said);
 
 // Both sockets of a node: non-blocking, and bound to the same port.
 struct Bound {

@@ -32,7 +32,7 @@ TEST(socket, an_ipv4_socket_reaches_no_ipv6_address) {
   EXPECT_EQ(to_system(Address{}, {.v6 = true}).bytes, 0u);
 }
 
-TEST(socket, an_error_says_who_is_at_fault) {
+TEST(socket, an_error_says_which_side_caused_it) {
   struct Case {
     int error;
     NetFault at_once, later;
@@ -42,8 +42,8 @@ TEST(socket, an_error_says_who_is_at_fault) {
                         Case{EHOSTUNREACH, unreachable, unreachable}, Case{ETIMEDOUT, unreachable, unreachable},
                         Case{ENETUNREACH, own, unreachable}, Case{EACCES, own, unreachable},
                         Case{EMSGSIZE, own, own}, Case{EPERM, own, unreachable}, Case{EAGAIN, own, unreachable}}) {
-    EXPECT_EQ(fault_of(c.error, Said::at_once), c.at_once) << system_message(c.error);
-    EXPECT_EQ(fault_of(c.error, Said::later), c.later) << system_message(c.error);
+    EXPECT_EQ(classify_errno(c.error, Said::at_once), c.at_once) << system_message(c.error);
+    EXPECT_EQ(classify_errno(c.error, Said::later), c.later) << system_message(c.error);
   }
 }
 

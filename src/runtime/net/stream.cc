@@ -42,7 +42,7 @@ void Stream::connect(const Address& own, const Family& family, Duration within) 
   if (to.bytes == 0) return fail_soon("an IPv4 socket reaches no IPv6 address", NetFault::own);
   keep_messages(fd.get(), true);
   const int said = ::connect(fd.get(), to.get(), to.bytes) == 0 ? 0 : errno;
-  if (said != 0 && said != EINPROGRESS) return fail_soon(system_message(said), fault_of(said, Said::at_once));
+  if (said != 0 && said != EINPROGRESS) return fail_soon(system_message(said), classify_errno(said, Said::at_once));
   adopt(std::move(fd));
   if (!socket_.is_open()) return fail_soon("the event loop takes no more sockets", NetFault::own);
 
@@ -68,12 +68,16 @@ void Stream::finish_connect() {
   int error = 0;
   socklen_t bytes = sizeof error;
   ::getsockopt(socket_.native_handle(), SOL_SOCKET, SO_ERROR, &error, &bytes);
-  if (error != 0) {
+  if (error == ECONNRESET || error == EPIPE) {
+    // The connection was open. What the owner hears must not depend on how soon this process has looked.
+    early_reset_ = system_message(error);
+  } else if (error != 0) {
     // A machine refuses a connection with a reset. An ICMP message comes from a firewall, which says nothing about
     // the machine's processes.
     const bool firewall = ::recv(socket_.native_handle(), nullptr, 0, MSG_ERRQUEUE | MSG_DONTWAIT) >= 0;
-    const NetFault fault = fault_of(error, Said::later);
-    return fail_soon(system_message(error), firewall && fault == NetFault::refused ? NetFault::unreachable : fault);
+    const NetFault reason = classify_errno(error, Said::later);
+    return fail_soon(system_message(error),
+                     firewall && reason == NetFault::refused ? NetFault::unreachable : reason);
   }
   keep_messages(socket_.native_handle(), false);  // otherwise an ICMP message would end a working connection
   timer_.cancel();
@@ -83,10 +87,10 @@ void Stream::finish_connect() {
 }
 
 // Calls the owner later, because it may still be in the call that opens this stream.
-void Stream::fail_soon(std::string why, NetFault fault) {
+void Stream::fail_soon(std::string why, NetFault error) {
   shut();
-  asio::post(loop_, [self = shared_from_this(), why = std::move(why), fault]() mutable {
-    if (self->owner_ != nullptr) self->owner_->on_failed(*self, std::move(why), fault);
+  asio::post(loop_, [self = shared_from_this(), why = std::move(why), error]() mutable {
+    if (self->owner_ != nullptr) self->owner_->on_failed(*self, std::move(why), error);
   });
 }
 
@@ -117,7 +121,7 @@ void Stream::read_available() {
   for (std::size_t reads = 0; reads < kReadsPerWake; ++reads) {
     if (state_ != State::open && state_ != State::draining) return;
     const ssize_t got = ::recv(socket_.native_handle(), buffer.data(), kReadBytes, MSG_DONTWAIT);
-    if (got == 0) return end_by_peer({});
+    if (got == 0) return end_by_peer(early_reset_);
     if (got < 0) {
       if (errno == EINTR) continue;
       if (errno != EAGAIN && errno != EWOULDBLOCK) return end_by_peer(system_message(errno));

@@ -38,7 +38,7 @@ class StreamOwner {
  public:
   virtual ~StreamOwner() = default;
   virtual void on_opened(Stream& stream) = 0;
-  virtual void on_failed(Stream& stream, std::string why, NetFault fault) = 0;
+  virtual void on_failed(Stream& stream, std::string why, NetFault error) = 0;
   virtual void on_data(Stream& stream, ByteView bytes) = 0;
   virtual void on_writable(Stream& stream) = 0;
   virtual void on_closed(Stream& stream, std::string why) = 0;
@@ -85,7 +85,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   void adopt(Fd fd);
   bool is_answered();
   void finish_connect();
-  void fail_soon(std::string why, NetFault fault);
+  void fail_soon(std::string why, NetFault error);
   void wait_readable();
   void wait_writable();
   void on_write_ready();
@@ -112,7 +112,8 @@ class Stream : public std::enable_shared_from_this<Stream> {
   bool waits_writable_ = false;
   bool waits_readable_ = false;
   bool writable_requested_ = false;
-  std::string broken_;  // the error of a failed write; empty: none
+  std::string broken_;       // the error of a failed write; empty: none
+  std::string early_reset_;  // the error that finish_connect took, and that a read therefore no longer returns
 };
 
 }  // namespace hearsay::net

@@ -174,8 +174,8 @@ void Streams::list(std::vector<pollfd>& sockets) const {
 
 void Streams::on_opened(Stream& stream) { handler_.on_stream(StreamOpened{stream.id(), stream.peer(), false}); }
 
-void Streams::on_failed(Stream& stream, std::string why, NetFault fault) {
-  if (take(stream.id()) != nullptr) handler_.on_stream(StreamFailed{stream.id(), std::move(why), fault});
+void Streams::on_failed(Stream& stream, std::string why, NetFault error) {
+  if (take(stream.id()) != nullptr) handler_.on_stream(StreamFailed{stream.id(), std::move(why), error});
 }
 
 void Streams::on_data(Stream& stream, ByteView bytes) { handler_.on_stream(StreamData{stream.id(), bytes}); }

@@ -105,7 +105,7 @@ class Streams final : StreamOwner {
  private:
   StreamOwner& owner() { return *this; }
   void on_opened(Stream& stream) override;
-  void on_failed(Stream& stream, std::string why, NetFault fault) override;
+  void on_failed(Stream& stream, std::string why, NetFault error) override;
   void on_data(Stream& stream, ByteView bytes) override;
   void on_writable(Stream& stream) override;
   void on_closed(Stream& stream, std::string why) override;

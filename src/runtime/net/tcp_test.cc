@@ -1,7 +1,9 @@
 #include "runtime/net/tcp.h"
 
 #include <gmock/gmock.h>
+#include <poll.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 
 #include <array>
 #include <deque>
@@ -25,7 +27,7 @@ struct Party : StreamHandler {
     int writable = 0;
     Address peer, local;
     std::string data, why;
-    std::optional<NetFault> fault;
+    std::optional<NetFault> error;
   };
   SocketCounters counters;
   std::unique_ptr<Streams> streams;
@@ -48,7 +50,7 @@ struct Party : StreamHandler {
   void note(const StreamFailed& e) {
     seen[e.stream.value].failed = true;
     seen[e.stream.value].why = e.why;
-    seen[e.stream.value].fault = e.fault;
+    seen[e.stream.value].error = e.fault;
   }
   void note(const StreamData& e) { seen[e.stream.value].data += as_text(e.bytes); }
   void note(const StreamWritable& e) { ++seen[e.stream.value].writable; }
@@ -109,6 +111,24 @@ TEST(tcp, bytes_go_both_ways_and_close_is_orderly) {
     EXPECT_FALSE(server.seen[1].closed) << "no input may follow a close";
     EXPECT_TRUE(run_until(loop, [&] { return server.streams->count() == 0 && client.streams->count() == 0; }));
   }
+}
+
+TEST(tcp, a_connection_that_is_reset_before_we_look_was_opened_and_closed) {
+  asio::io_context loop;
+  Party client(loop);
+  const Fd listener = std::move(open_listener(address("127.0.0.1:0")).value());
+  client.streams->open(kFirst, local_address(listener.get()), seconds(30));
+  {
+    pollfd waiting{listener.get(), POLLIN, 0};
+    ASSERT_EQ(::poll(&waiting, 1, 30'000), 1);
+    const Fd accepted(::accept(listener.get(), nullptr, nullptr));
+    const linger resets{1, 0};
+    ASSERT_EQ(::setsockopt(accepted.get(), SOL_SOCKET, SO_LINGER, &resets, sizeof resets), 0);
+  }
+  ASSERT_TRUE(run_until(loop, [&] { return client.seen[2].closed || client.seen[2].failed; }));
+  EXPECT_TRUE(client.seen[2].opened);
+  EXPECT_TRUE(client.seen[2].closed);
+  EXPECT_NE(client.seen[2].why, "");
 }
 
 TEST(tcp, a_large_answer_arrives_whole_though_the_stream_was_closed_at_once) {
@@ -175,7 +195,7 @@ TEST(tcp, a_refused_connection_fails_with_the_reason) {
   EXPECT_FALSE(client.seen[2].failed) << "told from within open";
   ASSERT_TRUE(run_until(loop, [&] { return client.seen[2].failed; }));
   EXPECT_EQ(client.seen[2].why, "Connection refused");
-  EXPECT_EQ(client.seen[2].fault, NetFault::refused);
+  EXPECT_EQ(client.seen[2].error, NetFault::refused);
   EXPECT_EQ(client.streams->count(), 0u);
 }
 
@@ -186,8 +206,8 @@ TEST(tcp, an_address_that_the_socket_cannot_reach_fails) {
   elsewhere.streams->open(kFirst, address("127.0.0.1:9"), seconds(30));
   ASSERT_TRUE(run_until(loop, [&] { return client.seen[2].failed && elsewhere.seen[2].failed; }));
   EXPECT_THAT(elsewhere.seen[2].why, ::testing::HasSubstr("203.0.113.7"));
-  EXPECT_EQ(client.seen[2].fault, NetFault::own);
-  EXPECT_EQ(elsewhere.seen[2].fault, NetFault::own);
+  EXPECT_EQ(client.seen[2].error, NetFault::own);
+  EXPECT_EQ(elsewhere.seen[2].error, NetFault::own);
 }
 
 TEST(tcp, a_connection_that_nobody_answers_fails_at_its_deadline) {
@@ -203,7 +223,7 @@ TEST(tcp, a_connection_that_nobody_answers_fails_at_its_deadline) {
     client.streams->open({2 * i}, local_address(full.get()), std::chrono::milliseconds(20));
   ASSERT_TRUE(run_until(loop, [&] { return client.seen[8].failed; }));
   EXPECT_EQ(client.seen[8].why, "no answer in time");
-  EXPECT_EQ(client.seen[8].fault, NetFault::unreachable);
+  EXPECT_EQ(client.seen[8].error, NetFault::unreachable);
 }
 
 TEST(tcp, a_process_that_stands_still_is_connected_to_by_its_kernel) {
@@ -344,7 +364,7 @@ TEST(tcp, a_peer_that_takes_bytes_one_at_a_time_cannot_hold_a_closed_stream) {
   EXPECT_EQ(server.counters.streams_stalled, 1u);
 }
 
-TEST(tcp, without_descriptors_it_is_our_own_fault_that_a_connection_fails) {
+TEST(tcp, without_descriptors_a_connection_fails_with_a_local_error) {
   asio::io_context loop;
   Party server(loop), client(loop);
   Acceptor acceptor(loop, address("127.0.0.1:0"), server);
@@ -353,7 +373,7 @@ TEST(tcp, without_descriptors_it_is_our_own_fault_that_a_connection_fails) {
     client.streams->open(kFirst, acceptor.bound, seconds(30));
   }
   ASSERT_TRUE(run_until(loop, [&] { return client.seen[2].failed; }));
-  EXPECT_EQ(client.seen[2].fault, NetFault::own);
+  EXPECT_EQ(client.seen[2].error, NetFault::own);
 }
 
 TEST(tcp, without_descriptors_a_connection_waits_until_there_are_some_again) {

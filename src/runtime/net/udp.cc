@@ -49,7 +49,7 @@ Address own_address_of(msghdr& header, bool came_back = false) {
 }
 
 // Why a datagram to this address was returned. None if our own system refused it, because send() reported that.
-std::optional<NetFault> fault_in(msghdr& header, const Address& to) {
+std::optional<NetFault> error_in(msghdr& header, const Address& to) {
   for (cmsghdr* part = CMSG_FIRSTHDR(&header); part != nullptr; part = CMSG_NXTHDR(&header, part)) {
     const bool v4 = part->cmsg_level == IPPROTO_IP && part->cmsg_type == IP_RECVERR;
     const bool v6 = part->cmsg_level == IPPROTO_IPV6 && part->cmsg_type == IPV6_RECVERR;
@@ -59,9 +59,9 @@ std::optional<NetFault> fault_in(msghdr& header, const Address& to) {
     if (said.ee_origin == SO_EE_ORIGIN_LOCAL) return std::nullopt;
     sockaddr_storage sayer{};
     std::memcpy(&sayer, CMSG_DATA(part) + sizeof said, v6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in));
-    const NetFault fault = fault_of(static_cast<int>(said.ee_errno), Said::later);
+    const NetFault error = classify_errno(static_cast<int>(said.ee_errno), Said::later);
     // If a firewall on the way refuses, that says nothing about the machine's processes.
-    return fault == NetFault::refused && !same_ip(from_system(sayer), to) ? NetFault::unreachable : fault;
+    return error == NetFault::refused && !same_ip(from_system(sayer), to) ? NetFault::unreachable : error;
   }
   return std::nullopt;
 }
@@ -180,8 +180,8 @@ bool Udp::hear_returned() {
   header.msg_controllen = control.size();
   if (closed_ || ::recvmsg(socket_.native_handle(), &header, MSG_ERRQUEUE | MSG_DONTWAIT) < 0) return false;
   const Address receiver = from_system(to);
-  if (const auto fault = fault_in(header, receiver)) {
-    handler_->on_send_failed(own_address_of(header, true), receiver, *fault);
+  if (const auto error = error_in(header, receiver)) {
+    handler_->on_send_failed(own_address_of(header, true), receiver, *error);
   }
   return !closed_;
 }
@@ -253,7 +253,7 @@ void Udp::flush() {
   // Reporting a failure may cause more sends. They and their failures wait for the next turn of the loop.
   for (const Unsent& unsent : std::exchange(refused_, {})) {
     if (closed_) return;
-    handler_->on_send_failed(unsent.from, unsent.to, unsent.fault);
+    handler_->on_send_failed(unsent.from, unsent.to, unsent.error);
   }
 }
 
@@ -285,7 +285,7 @@ void Udp::transmit() {
     // The error belongs to the first unsent datagram. A full send buffer counts as loss, which the protocol
     // tolerates. A queue here would only delay its probes.
     ++counters_.datagrams_unsent;
-    refused_.push_back({queued_[sent].from, queued_[sent].to, fault_of(error, Said::at_once)});
+    refused_.push_back({queued_[sent].from, queued_[sent].to, classify_errno(error, Said::at_once)});
     ++sent;
     attempts = 0;
   }

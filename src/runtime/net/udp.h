@@ -36,7 +36,7 @@ class DatagramHandler {
   // `to` has no port, and is invalid if the system did not say. The bytes are valid during the call.
   virtual void on_datagram(const Address& to, const Address& from, ByteView bytes) = 0;
   // A datagram was not sent, or was returned as undeliverable. `from` may be invalid, like `to` above.
-  virtual void on_send_failed(const Address& from, const Address& to, NetFault fault) = 0;
+  virtual void on_send_failed(const Address& from, const Address& to, NetFault error) = 0;
 };
 
 // Belongs to the thread of its loop. Lives until its last handler has run. After close() it makes no calls.
@@ -84,7 +84,7 @@ class Udp : public std::enable_shared_from_this<Udp> {
   };
   struct Unsent {
     Address from, to;
-    NetFault fault;
+    NetFault error;
   };
   void wait();
   void wait_after_error();

@@ -20,7 +20,7 @@ struct Datagram {
 
 struct Unsent {
   Address from, to;
-  NetFault fault;
+  NetFault error;
 };
 
 // An address with a port where nobody listens.
@@ -50,8 +50,8 @@ struct UdpParty : DatagramHandler {
     heard.push_back({to, from, std::string(as_text(bytes))});
     if (on_hear) on_hear(heard.back());
   }
-  void on_send_failed(const Address& from, const Address& to, NetFault fault) override {
-    failed.push_back({from, to, fault});
+  void on_send_failed(const Address& from, const Address& to, NetFault error) override {
+    failed.push_back({from, to, error});
   }
 };
 
@@ -145,7 +145,7 @@ TEST(udp, what_the_system_refuses_is_told_later_and_the_rest_goes_out) {
   ASSERT_TRUE(run_until(loop, [&] { return b.heard.size() == 2 && a.failed.size() == 3; }));
   EXPECT_EQ(b.heard[1].text, "after");
   EXPECT_EQ(a.counters.datagrams_unsent, 3u);
-  for (const auto& unsent : a.failed) EXPECT_EQ(unsent.fault, NetFault::own);
+  for (const auto& unsent : a.failed) EXPECT_EQ(unsent.error, NetFault::own);
 }
 
 TEST(udp, a_port_where_nobody_listens_refuses) {
@@ -163,7 +163,7 @@ TEST(udp, a_port_where_nobody_listens_refuses) {
     ASSERT_TRUE(run_until(loop, [&] { return !a.failed.empty(); }));
     EXPECT_EQ(a.failed[0].from, from) << "many may share the socket";
     EXPECT_EQ(a.failed[0].to, to);
-    EXPECT_EQ(a.failed[0].fault, NetFault::refused);
+    EXPECT_EQ(a.failed[0].error, NetFault::refused);
     EXPECT_EQ(a.counters.datagrams_unsent, 0u);
   }
 }

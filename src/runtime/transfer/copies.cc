@@ -72,7 +72,7 @@ void Copies::choose_spares() {
   std::multimap<KvVersion, files::Contents> by_age;
   for (const files::Announced& file : context_.view.files) {
     const auto before =
-        std::ranges::find_if(file.earlier, [&](const auto& one) { return context_.store->holds(one); });
+        std::ranges::find_if(file.earlier, [&](const auto& earlier) { return context_.store->holds(earlier); });
     if (before != file.earlier.end() && used.insert(before->id).second) by_age.emplace(file.version, *before);
   }
   std::vector<files::Contents> spares;

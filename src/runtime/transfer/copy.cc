@@ -6,7 +6,7 @@ namespace hearsay::transfer {
 namespace {
 
 constexpr Duration kRoomRetry = std::chrono::seconds(2);
-constexpr Duration kFaultRetry = std::chrono::seconds(10);
+constexpr Duration kErrorRetry = std::chrono::seconds(10);
 constexpr Duration kQuietTold = std::chrono::seconds(3);
 constexpr Duration kStalledAfter = std::chrono::seconds(10);
 // A basis is read from end to end. That does not pay if it is so many times larger than what is missing.
@@ -83,7 +83,7 @@ void Copy::look_at_disk() {
     context_.log(LogLevel::warning, "file " + file_.name + ": its copy is gone or damaged; it is fetched again");
   reset(holds ? Phase::whole : Phase::waiting);
   pieces_here_ = 0;
-  fault_.reset();
+  error_.reset();
 }
 
 void Copy::on_time() {
@@ -104,7 +104,7 @@ void Copy::fetch() {
       },
       [this](Result<OpenFile>& opened) {
         if (!opened) return fail_for_now(opened.error());
-        fault_.reset();
+        error_.reset();
         const auto open = std::make_shared<OpenFile>(*std::move(opened));
         if (open->have.is_full()) return sync(open);
         phase_ = Phase::fetching;
@@ -160,11 +160,11 @@ void Copy::close_connections() {
 }
 
 void Copy::fail_for_now(const Error& error) {
-  if (!fault_ || fault_->code != error.code)
+  if (!error_ || error_->code != error.code)
     context_.log(LogLevel::error, "file " + file_.name + " cannot be fetched: " + describe(error));
   reset(Phase::waiting);
-  fault_ = error;
-  retry_at_ = context_.now() + (lacks_room() ? kRoomRetry : kFaultRetry);
+  error_ = error;
+  retry_at_ = context_.now() + (lacks_room() ? kRoomRetry : kErrorRetry);
   context_.on_changed();
 }
 
@@ -180,20 +180,20 @@ void Copy::on_damaged() {
 
 bool Copy::is_stalled() const {
   if (phase_ == Phase::fetching) return exchange_->swarm().quiet(context_.now()) >= kStalledAfter;
-  return fault_.has_value();
+  return error_.has_value();
 }
 
 files::Progress Copy::progress() const {
   if (is_whole()) return {FileInfo::State::held, contents_.size, bytes_sent_};
   const std::uint64_t pieces = exchange_ ? exchange_->swarm().have().count() : pieces_here_;
   files::Progress out{FileInfo::State::coming, std::min(pieces * files::kPieceBytes, contents_.size), bytes_sent_};
-  if (fault_) {
+  if (error_) {
     out.state = FileInfo::State::stuck;
-    out.trouble = fault_->cause;
+    out.error = error_->cause;
   } else if (phase_ == Phase::fetching) {
     const Duration quiet = exchange_->swarm().quiet(context_.now());
     if (quiet >= kQuietTold) out.quiet_s = static_cast<std::uint32_t>(quiet / std::chrono::seconds(1));
-    out.trouble = exchange_->trouble();
+    out.error = exchange_->error();
   }
   return out;
 }

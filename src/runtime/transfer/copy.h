@@ -40,7 +40,7 @@ class Copy {
   bool is_active() const { return phase_ != Phase::waiting && (phase_ != Phase::whole || exchange_ != nullptr); }
   // It has got nothing for so long that others should not wait for it.
   bool is_stalled() const;
-  bool lacks_room() const { return fault_ && fault_->code == Errc::too_large; }
+  bool lacks_room() const { return error_ && error_->code == Errc::too_large; }
   std::size_t connections() const { return exchange_ ? exchange_->connections() : 0; }
   files::Progress progress() const;
 
@@ -64,7 +64,7 @@ class Copy {
   std::uint64_t bytes_sent_ = 0;
   std::uint32_t pieces_here_ = 0;  // while there is no exchange
   std::shared_ptr<Exchange> exchange_;
-  std::optional<Error> fault_;
+  std::optional<Error> error_;
   Time retry_at_{};
 };
 

@@ -27,7 +27,7 @@ constexpr Duration kPublishTime = std::chrono::seconds(2);
 }  // namespace
 
 Result<std::shared_ptr<Engine>> Engine::start(Host& host, FilesOptions options) {
-  if (auto fault = fault_of(options.limits)) return Failure(*std::move(fault));
+  if (auto error = fault_of(options.limits)) return Failure(*std::move(error));
   if (options.dir.empty()) return fail(Errc::invalid_config, "files need a directory", "set FilesOptions::dir");
   auto store = Store::open(options.dir);
   if (!store) return Failure(store.error());
@@ -213,7 +213,7 @@ void Engine::on_view(files::View view, engine::Secrets secrets) {
   is_reconciling_ = false;
   next_view_ = now + kViewPause + kViewPausePerMember * std::ssize(view.members);
   if (is_stale_) reconcile_soon();
-  if (std::ranges::none_of(view.members, [](const auto& one) { return one.member.is_self; })) return;
+  if (std::ranges::none_of(view.members, [](const auto& entry) { return entry.member.is_self; })) return;
   const auto is_removed = [&](const Bytes& key) { return std::ranges::count(secrets.keys, key) == 0; };
   const auto& before = context_.secrets.pairs;
   const bool has_lost_a_key =

@@ -13,7 +13,7 @@ using files::Swarm;
 
 constexpr std::uint32_t kListedChunkBytes = 10;
 constexpr Duration kHelloMax = std::chrono::seconds(5);
-constexpr Duration kTroubleShown = std::chrono::seconds(40);
+constexpr Duration kErrorShown = std::chrono::seconds(40);
 
 Swarm::Start start_of(const Context& context, const files::Announced& file, const OpenFile& open) {
   const files::MemberFiles& self = context.view.self();
@@ -111,8 +111,8 @@ void Exchange::lose(files::LinkId id, const std::string& why) {
   if (link.dialled == kNever) return swarm_.on_closed(context_.now(), id);
   swarm_.on_dial_failed(context_.now(), link.peer);
   // At first, peers refuse because they have not heard of the file yet.
-  if (!why.empty() && trouble().empty() && swarm_.quiet(context_.now()) > std::chrono::seconds(2))
-    set_trouble("no connection to " + link.peer + ": " + why);
+  if (!why.empty() && error().empty() && swarm_.quiet(context_.now()) > std::chrono::seconds(2))
+    set_error("no connection to " + link.peer + ": " + why, link.peer);
 }
 
 void Exchange::lose_broken(files::LinkId id) {
@@ -122,8 +122,8 @@ void Exchange::lose_broken(files::LinkId id) {
 
 void Exchange::perform() {
   for (const Swarm::Blame& blame : swarm_.take_blames()) {
-    set_trouble(blame.peer + (blame.wrong ? " sent wrong bytes" : " did not send what it had announced"));
-    context_.log(LogLevel::warning, "file " + name_ + ": " + trouble_ + "; it is left out for a while" +
+    set_error(blame.peer + (blame.wrong ? " sent wrong bytes" : " did not send what it had announced"));
+    context_.log(LogLevel::warning, "file " + name_ + ": " + error_ + "; it is left out for a while" +
                                         (blame.wrong ? ", and checks its copy. Look at its disk and memory" : ""));
   }
   for (const Swarm::Action& action : swarm_.take_actions()) {
@@ -142,12 +142,13 @@ void Exchange::perform() {
   }
 }
 
-void Exchange::set_trouble(std::string trouble) {
-  trouble_ = std::move(trouble);
-  trouble_at_ = context_.now();
+void Exchange::set_error(std::string error, std::string unreachable_peer) {
+  error_ = std::move(error);
+  unreachable_peer_ = std::move(unreachable_peer);
+  error_at_ = context_.now();
 }
 
-std::string Exchange::trouble() const { return context_.now() - trouble_at_ < kTroubleShown ? trouble_ : ""; }
+std::string Exchange::error() const { return context_.now() - error_at_ < kErrorShown ? error_ : ""; }
 
 void Exchange::notify(std::function<void(const Handlers&)> call) {
   ++untold_;
@@ -169,7 +170,7 @@ void Exchange::on_message(files::LinkId id, const wire::FileMessage& message) {
         said->label != context_.secrets.label)
       return lose(id, "another node answers there");
     link.dialled = kNever;
-    if (trouble_.starts_with("no connection to " + link.peer + ":")) trouble_.clear();
+    if (link.peer == unreachable_peer_) error_.clear();
     swarm_.on_link(context_.now(), id, link.peer, true);
   } else if (swarm_.on_message(context_.now(), id, message)) {
     if (const auto* data = std::get_if<wire::FileData>(&message)) on_data(id, link, *data);
@@ -255,7 +256,7 @@ Result<void> Exchange::write_piece(std::uint32_t piece, ByteView bytes) {
   }
   if (swarm_.have().has(piece)) return {};
   const int error = write_at(file_->fd.get(), std::uint64_t{piece} * files::kPieceBytes, bytes);
-  if (error != 0) return disk::io_fault("cannot write a piece", error, "directory for files");
+  if (error != 0) return disk::io_error("cannot write a piece", error, "directory for files");
   return {};
 }
 

@@ -2,7 +2,7 @@
 // that arrive. A piece is collected in memory, so only checked bytes reach the file.
 //
 // With a basis, a piece is assembled from chunks on this disk and ranges from the peer. If it then has the wrong
-// hash, the fault may be ours. So it is fetched again in full before the peer is blamed.
+// hash, the error may be ours. So it is fetched again in full before the peer is blamed.
 #pragma once
 
 #include <deque>
@@ -43,8 +43,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   const files::Swarm& swarm() const { return swarm_; }
   bool is_idle() const { return swarm_.is_idle() && untold_ == 0; }
   std::size_t connections() const { return links_.size(); }
-  // The last fault of a peer, if it is recent.
-  std::string trouble() const;
+  // The last error of a peer, if it is recent.
+  std::string error() const;
 
  private:
   struct Arriving {
@@ -77,7 +77,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   void queue_turn(files::LinkId id);
   std::uint32_t send_part(files::LinkId id, std::uint32_t most);
   void notify(std::function<void(const Handlers&)> call);
-  void set_trouble(std::string trouble);
+  void set_error(std::string error, std::string unreachable_peer = {});
 
   Context& context_;
   const std::string name_;
@@ -90,8 +90,9 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   std::vector<Bytes> buffers_;  // of finished pieces, for the next ones
   files::LinkId next_link_ = 1;
   unsigned untold_ = 0;  // calls of handlers that wait on the loop
-  std::string trouble_;
-  Time trouble_at_{};
+  std::string error_;
+  std::string unreachable_peer_;  // a connection to this peer clears the error; empty: none does
+  Time error_at_{};
 };
 
 }  // namespace hearsay::transfer

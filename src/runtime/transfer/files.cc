@@ -65,7 +65,7 @@ Result<bool> copy_out(const transfer::Engine& engine, const FileInfo& file, cons
     if (!bytes && bytes.error().code == Errc::not_found) return false;
     if (!bytes) return Failure(bytes.error());
     if (!disk::write_all((*destination)->fd(), *bytes))
-      return disk::io_fault("cannot write " + path, errno, "path");
+      return disk::io_error("cannot write " + path, errno, "path");
   }
   return (*destination)->commit(file.mode).map([] { return true; });
 }
@@ -90,7 +90,7 @@ Result<FileInfo> Files::put(const std::string& name, const std::string& path, co
   if (!source) return Failure(source.error());
   const std::uint32_t mode = options.mode.value_or(source->mode());
   const auto view = view_of(host_);
-  if (auto fault = transfer::fault_of_put(view, name, mode, options.where)) return Failure(*std::move(fault));
+  if (auto error = transfer::validate_put(view, name, mode, options.where)) return Failure(*std::move(error));
   const auto upload = transfer::Upload::begin(engine_->store(), source->size());
   if (!upload) return Failure(upload.error());
   for (;;) {
@@ -113,7 +113,7 @@ Result<FileInfo> Files::put(const std::string& name, const std::string& path, co
 
 Result<FileInfo> Files::get(const std::string& name, const std::string& path, Duration patience) {
   const transfer::Engine::Call call(*engine_);
-  if (auto fault = fault_of_file_name(name)) return Failure(*std::move(fault));
+  if (auto error = fault_of_file_name(name)) return Failure(*std::move(error));
   for (const auto began = std::chrono::steady_clock::now();;) {
     const auto all = list(name);
     const FileInfo* file = !all.empty() && all.front().name == name ? &all.front() : nullptr;
@@ -135,15 +135,16 @@ Result<FileInfo> Files::get(const std::string& name, const std::string& path, Du
 
 Result<FileStatus> Files::wait(const std::string& name, Holders wanted, Duration patience) {
   const transfer::Engine::Call call(*engine_);
-  if (auto fault = fault_of(wanted)) return Failure(*std::move(fault));
+  if (auto error = fault_of(wanted)) return Failure(*std::move(error));
   for (const auto began = std::chrono::steady_clock::now();;) {
     auto now = status(name);
     if (!now) return now;
-    const auto fault = transfer::fault_of_wait(wanted, now->members);
-    if (!fault && now->held >= needed(wanted, now->members)) return now;
+    const auto error = transfer::why_wait_continues(
+        wanted, now->held, now->members, {Errc::timed_out, now->line(), "the transfer continues; wait for longer"});
+    if (!error) return now;
     if (now->members > 0 && wait_a_little(*engine_, began, patience)) continue;
     if (are_ending(*engine_)) return files_ended();
-    return Failure(fault.value_or(Error{Errc::timed_out, now->line(), "the transfer continues; wait for longer"}));
+    return Failure(*error);
   }
 }
 
@@ -152,8 +153,8 @@ Result<FileInfo> Files::rollback(const std::string& name, const std::string& key
   const auto view = view_of(host_);
   auto record = services::files::rollback_target(reader_of(host_), view, name, engine_->progress());
   if (!record) return Failure(record.error());
-  if (auto fault = transfer::fault_of_put(view, name, record->mode, record->where))
-    return Failure(*std::move(fault));
+  if (auto error = transfer::validate_put(view, name, record->mode, record->where))
+    return Failure(*std::move(error));
   return announce(host_, name, encode(*record), key_file).map([&](const KvVersion& version) {
     return services::files::info_of({name, *record, version}, engine_->progress(), view.self().member.tags);
   });
@@ -187,7 +188,7 @@ Result<std::vector<FileVersion>> Files::history(const std::string& name) const {
 FileFigures Files::figures() const { return engine_->figures(); }
 
 Result<void> Files::set_limits(const FileLimits& limits) {
-  if (auto fault = fault_of(limits)) return Failure(*std::move(fault));
+  if (auto error = fault_of(limits)) return Failure(*std::move(error));
   engine_->set_limits(limits);
   return {};
 }

@@ -1,4 +1,4 @@
-// The library's calls, with real hosts. tests/e2e/files_test.py has the faults.
+// The library's calls, with real hosts. tests/e2e/files_test.py has the failures.
 #include "hearsay/files.h"
 
 #include <gtest/gtest.h>

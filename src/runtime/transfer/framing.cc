@@ -97,8 +97,8 @@ wire::Decoded<Framing::Taken> Framing::read_preamble(ByteView arrived) {
   std::ranges::copy(arrived.subspan(3, salt.size()), salt.begin());
   // With our own salt, our messages could be sent back to us.
   if (arrived[0] != wire::kFileLinkByte || arrived[1] < kLinkVersion || salt == salt_)
-    return Failure(wire::Fault::malformed);
-  if ((arrived[2] == kSealsForPair) != (secrets_.pairs != nullptr)) return Failure(wire::Fault::not_opened);
+    return Failure(wire::DecodeError::malformed);
+  if ((arrived[2] == kSealsForPair) != (secrets_.pairs != nullptr)) return Failure(wire::DecodeError::not_opened);
   const std::size_t bytes = kPreambleBytes + (secrets_.pairs ? sizeof(std::uint64_t) : 0);
   if (arrived.size() < bytes) return Taken{};
   if (const auto& pairs = secrets_.pairs) {
@@ -106,11 +106,12 @@ wire::Decoded<Framing::Taken> Framing::read_preamble(ByteView arrived) {
     const auto agreed = peer == pairs->peers.end()
                             ? std::nullopt
                             : pairs->crypto->agree(pairs->secret, peer->second, pairs->cluster);
-    if (!agreed) return Failure(wire::Fault::not_opened);
+    if (!agreed) return Failure(wire::DecodeError::not_opened);
     secrets_.keys = {to_bytes(agreed->front())};
   }
   peer_seals_ = arrived[2] != 0;
-  if (!peer_seals_ && !secrets_.keys.empty() && secrets_.verify_incoming) return Failure(wire::Fault::plaintext);
+  if (!peer_seals_ && !secrets_.keys.empty() && secrets_.verify_incoming)
+    return Failure(wire::DecodeError::plaintext);
   peer_salt_ = salt;
   if (secrets_.pairs && as_text(salt).starts_with(kNewKeyMark)) {
     net::fill_random(new_key_.emplace().secret);
@@ -118,7 +119,7 @@ wire::Decoded<Framing::Taken> Framing::read_preamble(ByteView arrived) {
     stage_ = Stage::new_key;
     return Taken{bytes};
   }
-  if (secrets_.pairs && secrets_.pairs->requires_forward_secrecy) return Failure(wire::Fault::not_opened);
+  if (secrets_.pairs && secrets_.pairs->requires_forward_secrecy) return Failure(wire::DecodeError::not_opened);
   return become_ready(bytes);
 }
 
@@ -132,7 +133,7 @@ wire::Decoded<Framing::Taken> Framing::read_new_key(ByteView arrived) {
   base::ByteWriter(both).raw(std::max(new_key_->key, peers));
   const auto agreed = secrets_.pairs->crypto->agree(new_key_->secret, peers, both);
   base::wipe(new_key_->secret);
-  if (!agreed) return Failure(wire::Fault::not_opened);
+  if (!agreed) return Failure(wire::DecodeError::not_opened);
   base::ByteWriter(secrets_.keys.front()).raw(agreed->front());
   return become_ready(peers.size());
 }
@@ -140,7 +141,7 @@ wire::Decoded<Framing::Taken> Framing::read_new_key(ByteView arrived) {
 wire::Decoded<Framing::Taken> Framing::become_ready(std::size_t taken) {
   if (seals()) {
     const auto key = key_of_direction(secrets_.keys.front(), salt_, peer_salt_);
-    if (!key) return Failure(wire::Fault::not_opened);
+    if (!key) return Failure(wire::DecodeError::not_opened);
     send_key_ = *key;
   }
   stage_ = Stage::messages;
@@ -169,13 +170,13 @@ wire::Decoded<Framing::Taken> Framing::read(ByteView arrived) {
   if (stage_ == Stage::new_key) return read_new_key(arrived);
   if (arrived.size() < kLengthBytes) return Taken{};
   const std::size_t length = base::load_big<std::uint32_t>(arrived.data());
-  if (length > kFrameBytesMax - kLengthBytes) return Failure(wire::Fault::too_large);
+  if (length > kFrameBytesMax - kLengthBytes) return Failure(wire::DecodeError::too_large);
   if (arrived.size() < kLengthBytes + length) return Taken{};
   const ByteView body = arrived.subspan(kLengthBytes, length);
-  if (peer_seals_ && !open(body)) return Failure(wire::Fault::not_opened);
+  if (peer_seals_ && !open(body)) return Failure(wire::DecodeError::not_opened);
   auto message = wire::decode_file_message(peer_seals_ ? ByteView(plain_) : body);
   if (message) return Taken{kLengthBytes + length, *std::move(message)};
-  if (message.error() == wire::Fault::unexpected) return Taken{kLengthBytes + length};
+  if (message.error() == wire::DecodeError::unexpected) return Taken{kLengthBytes + length};
   return Failure(message.error());
 }
 

@@ -20,7 +20,7 @@ std::string directory_of(const std::string& path) {
 
 Failure<Error> cannot_write(const std::string& path, int error) {
   if (error == ENOENT) return fail(Errc::io, "there is no directory " + directory_of(path), "make it first");
-  return disk::io_fault("cannot write " + path, error, "path");
+  return disk::io_error("cannot write " + path, error, "path");
 }
 
 }  // namespace
@@ -61,7 +61,7 @@ Result<std::string> Source::read(std::size_t most, int cancel_fd) {
     if (ready[1].revents != 0) return fail(Errc::wrong_state, "interrupted");
     const ssize_t got = ::read(fd_.get(), bytes.data() + done, most - done);
     if (got == 0) break;
-    if (got < 0 && errno != EINTR && errno != EAGAIN) return disk::io_fault("cannot read " + path_, errno, "file");
+    if (got < 0 && errno != EINTR && errno != EAGAIN) return disk::io_error("cannot read " + path_, errno, "file");
     if (got > 0) done += static_cast<std::size_t>(got);
   }
   bytes.resize(done);

@@ -50,11 +50,11 @@ Result<net::Fd> open_directory(const std::string& dir) {
   if (::mkdir(dir.c_str(), 0700) != 0 && errno != EEXIST) {
     if (dir.starts_with('~'))
       return fail(Errc::io, "cannot make " + dir + ": only a shell knows ~", "write the whole path");
-    return disk::io_fault("cannot make " + dir, errno, kOtherDirectory);
+    return disk::io_error("cannot make " + dir, errno, kOtherDirectory);
   }
   net::Fd fd(::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   const auto writers = fd.valid() ? disk::writers_of(fd.get()) : std::nullopt;
-  if (!writers) return disk::io_fault("cannot open " + dir, errno, kOtherDirectory);
+  if (!writers) return disk::io_error("cannot open " + dir, errno, kOtherDirectory);
   if (writers->who == disk::Writers::Who::others)
     return fail(Errc::refused, "other users may write to " + dir, "make it yours (`chown`, `chmod go-w`)");
   if (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
@@ -110,12 +110,12 @@ Result<void> Store::restore_directory() {
   const auto fd = open_directory(dir_);
   if (!fd) return Failure(fd.error());
   // The number stays, because other threads may be using it.
-  if (::dup3(fd->get(), fd_.get(), O_CLOEXEC) < 0) return fault("open the directory", errno);
+  if (::dup3(fd->get(), fd_.get(), O_CLOEXEC) < 0) return make_failure("open the directory", errno);
   return {};
 }
 
-Failure<Error> Store::fault(const std::string& what, int error) const {
-  return disk::io_fault("cannot " + what + " in " + dir_, error, kOtherDirectory);
+Failure<Error> Store::make_failure(const std::string& what, int error) const {
+  return disk::io_error("cannot " + what + " in " + dir_, error, kOtherDirectory);
 }
 
 net::Fd Store::open_entry(const std::string& name, int flags) const {
@@ -157,7 +157,7 @@ std::optional<Bytes> Store::read_hashes(const files::Contents& contents) const {
 
 Result<OpenFile> Store::open_whole(const files::Contents& contents) const {
   net::Fd fd = open_entry(entry_of(contents), O_RDONLY);
-  if (!fd.valid()) return fault("open a file", errno);
+  if (!fd.valid()) return make_failure("open a file", errno);
   auto hashes = read_hashes(contents);
   if (!hashes) return fail(Errc::invalid_argument, "the hashes of a file are damaged");
   return OpenFile{std::move(fd), std::move(hashes), files::PieceSet::full(contents.pieces())};
@@ -166,9 +166,9 @@ Result<OpenFile> Store::open_whole(const files::Contents& contents) const {
 Result<std::string> Store::read(const files::Contents& contents, std::uint32_t first, std::uint32_t count) {
   if (!holds(contents)) return fail(Errc::not_found, "this member does not have these contents now");
   const net::Fd fd = open_entry(entry_of(contents), O_RDONLY);
-  if (!fd.valid()) return fault("open a file", errno);
+  if (!fd.valid()) return make_failure("open a file", errno);
   const net::Fd list = open_entry(entry_of(contents, kHashesEnding), O_RDONLY);
-  if (!list.valid() && errno != ENOENT) return fault("open a file", errno);
+  if (!list.valid() && errno != ENOENT) return make_failure("open a file", errno);
   std::string out;
   out.reserve(std::min(contents.size, std::uint64_t{count} * files::kPieceBytes));
   for (std::uint32_t piece = first; piece < contents.pieces() && piece - first < count; ++piece) {
@@ -220,7 +220,7 @@ Error Store::disk_full(std::uint64_t lacking) const {
 std::optional<Store::Shortage> Store::shortage(std::uint64_t more) const {
   struct statvfs disk {};
   if (::fstatvfs(fd_.get(), &disk) != 0)
-    return Shortage{UINT64_MAX, Result<void>(fault("find the free space", errno)).error()};
+    return Shortage{UINT64_MAX, Result<void>(make_failure("find the free space", errno)).error()};
   const std::uint64_t whole = disk.f_blocks * disk.f_frsize;
   const std::uint64_t free = disk.f_bavail * disk.f_frsize;
   const std::uint64_t needed = more + whole / kFreeShare;
@@ -248,7 +248,7 @@ Result<void> Store::reserve(int fd, std::uint64_t size) {
   const int error = errno;
   if (error == EOPNOTSUPP && ::ftruncate(fd, static_cast<off_t>(size)) == 0) return {};
   if (::ftruncate(fd, static_cast<off_t>(before)) == 0 && error == ENOSPC) return Failure(disk_full(size - before));
-  return fault("make room for " + base::size_text(size), error);
+  return make_failure("make room for " + base::size_text(size), error);
 }
 
 Result<OpenFile> Store::open_part(const files::Contents& contents, const std::atomic<bool>& cancelled) {
@@ -256,10 +256,10 @@ Result<OpenFile> Store::open_part(const files::Contents& contents, const std::at
   demote(contents);  // one with a wrong size may have good pieces
   OpenFile part{{}, read_hashes(contents), files::PieceSet(contents.pieces())};
   part.fd = open_entry(entry_of(contents, kPartEnding), O_RDWR | O_CREAT);
-  if (!part.fd.valid()) return fault("make a file", errno);
+  if (!part.fd.valid()) return make_failure("make a file", errno);
   const std::uint64_t before = size_of(part.fd.get());
   if (before > contents.size && ::ftruncate(part.fd.get(), static_cast<off_t>(contents.size)) != 0)
-    return fault("shorten a file", errno);
+    return make_failure("shorten a file", errno);
   if (auto room = reserve(part.fd.get(), contents.size); !room) return Failure(room.error());
   Bytes bytes;
   for (std::uint32_t piece = 0; part.hashes && piece < contents.pieces() && !cancelled; ++piece) {
@@ -274,7 +274,7 @@ Result<OpenFile> Store::open_part(const files::Contents& contents, const std::at
 Result<void> Store::keep_hashes(const files::Contents& contents, ByteView hashes) const {
   const net::Fd fd = open_entry(entry_of(contents, kHashesEnding), O_WRONLY | O_CREAT);
   const int error = fd.valid() ? write_at(fd.get(), 0, hashes) : errno;
-  if (error != 0) return fault("write", error);
+  if (error != 0) return make_failure("write", error);
   return {};
 }
 
@@ -288,7 +288,7 @@ Result<void> Store::finish(const files::Contents& contents, int fd) {
     return {};
   }
   ::unlinkat(fd_.get(), part.c_str(), 0);
-  return fault("finish a file", error);
+  return make_failure("finish a file", error);
 }
 
 void Store::demote(const files::Contents& contents) {
@@ -302,21 +302,23 @@ Result<Store::Temporary> Store::make_temporary() {
   if (auto there = restore_directory(); !there) return Failure(there.error());
   Temporary file{kTemporaryStart + std::to_string(++temporaries_), {}};
   file.fd = open_entry(file.name, O_RDWR | O_CREAT | O_EXCL);
-  if (!file.fd.valid()) return fault("make a file", errno);
+  if (!file.fd.valid()) return make_failure("make a file", errno);
   return file;
 }
 
 Result<void> Store::adopt(const Temporary& file, const files::Contents& contents, ByteView hashes) {
-  if (::ftruncate(file.fd.get(), static_cast<off_t>(contents.size)) != 0) return fault("shorten a file", errno);
-  if (const int error = sync_whole(file.fd.get()); error != 0) return fault("write", error);
+  if (::ftruncate(file.fd.get(), static_cast<off_t>(contents.size)) != 0)
+    return make_failure("shorten a file", errno);
+  if (const int error = sync_whole(file.fd.get()); error != 0) return make_failure("write", error);
   {
     const std::lock_guard lock(pins_mutex_);
     pins_[contents.id] = std::chrono::steady_clock::now() + kPinTime;
   }
   if (auto kept = keep_hashes(contents, hashes); !kept) return kept;
-  if (::fsync(open_entry(entry_of(contents, kHashesEnding), O_RDONLY).get()) != 0) return fault("write", errno);
+  if (::fsync(open_entry(entry_of(contents, kHashesEnding), O_RDONLY).get()) != 0)
+    return make_failure("write", errno);
   if (::renameat(fd_.get(), file.name.c_str(), fd_.get(), entry_of(contents).c_str()) != 0)
-    return fault("rename a file", errno);
+    return make_failure("rename a file", errno);
   ::unlinkat(fd_.get(), entry_of(contents, kPartEnding).c_str(), 0);
   ::fsync(fd_.get());
   return {};

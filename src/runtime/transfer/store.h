@@ -59,7 +59,8 @@ class Store {
   // Makes the part, or checks what it has. Errors: too_large (there is no room; the cause is short), io.
   Result<OpenFile> open_part(const files::Contents& contents, const std::atomic<bool>& cancelled);
   Result<void> keep_hashes(const files::Contents& contents, ByteView hashes) const;
-  // The part becomes the whole file. Errors: io; then the part is gone, because the disk reports a fault only once.
+  // The part becomes the whole file. Errors: io; then the part is gone, because the disk reports an error only
+  // once.
   Result<void> finish(const files::Contents& contents, int fd);
   // The whole file becomes a part again.
   void demote(const files::Contents& contents);
@@ -107,7 +108,7 @@ class Store {
   net::Fd open_entry(const std::string& name, int flags) const;
   std::optional<Bytes> read_hashes(const files::Contents& contents) const;
   std::map<std::string, std::uint64_t> sizes() const;
-  Failure<Error> fault(const std::string& what, int error) const;
+  Failure<Error> make_failure(const std::string& what, int error) const;
 
   const std::string dir_;
   const net::Fd fd_;

@@ -30,7 +30,7 @@ Result<void> Upload::append(ByteView bytes) {
   if (after > kFileSizeMax) return too_large_a_file("no end");
   if (auto room = store_->reserve(file_.fd.get(), after); !room) return room;
   if (const int error = write_at(file_.fd.get(), received_, bytes); error != 0)
-    return disk::io_fault("cannot write the copy", error, "directory for files");
+    return disk::io_error("cannot write the copy", error, "directory for files");
   whole_.add(bytes);
   while (!bytes.empty()) {
     const std::size_t taken =
@@ -55,17 +55,17 @@ Result<files::Record> Upload::finish() {
   return record;
 }
 
-std::optional<Error> fault_of_put(const files::View& view, const std::string& name, std::uint32_t mode,
+std::optional<Error> validate_put(const files::View& view, const std::string& name, std::uint32_t mode,
                                   const Tags& where) {
-  if (auto fault = fault_of_file_name(name)) return fault;
-  if (auto fault = files::fault_of_where(where)) return fault;
+  if (auto error = fault_of_file_name(name)) return error;
+  if (auto error = files::validate_where(where)) return error;
   if (mode > 0777)
     return Error{Errc::invalid_argument, "the mode is above 777",
                  "special bits do not travel; in a program, write it in octal: 0755"};
   const auto& all = view.files;
   if (view.find(name) != nullptr) {
-    const auto has_tags = [&](const files::MemberFiles& one) {
-      return std::ranges::includes(one.member.tags, where);
+    const auto has_tags = [&](const files::MemberFiles& holder) {
+      return std::ranges::includes(holder.member.tags, where);
     };
     if (std::ranges::any_of(view.members, has_tags)) return std::nullopt;
     return Error{Errc::invalid_argument, "no member has these tags, so all would lose the present " + name,

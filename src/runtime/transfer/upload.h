@@ -37,7 +37,7 @@ class Upload {
 };
 
 // Why this file cannot be announced beside the others; none: it can.
-std::optional<Error> fault_of_put(const files::View& view, const std::string& name, std::uint32_t mode,
+std::optional<Error> validate_put(const files::View& view, const std::string& name, std::uint32_t mode,
                                   const Tags& where);
 
 }  // namespace hearsay::transfer

@@ -13,7 +13,7 @@ void count_unheard(FileStatus& status, const NodeInfo& node) {
   status.members = status.held + static_cast<std::uint32_t>(status.lacking.size());
 }
 
-std::optional<Error> fault_of_wait(const Holders& wanted, std::uint32_t members) {
+std::optional<Error> validate_wait(const Holders& wanted, std::uint32_t members) {
   if (members == 0)
     return Error{Errc::not_found, "no member is to have it",
                  "compare its `where` with the tags in `hearsay members`"};
@@ -22,6 +22,13 @@ std::optional<Error> fault_of_wait(const Holders& wanted, std::uint32_t members)
                std::to_string(wanted.value) + " members are wanted, but only " + std::to_string(members) +
                    " can have it now",
                "see `hearsay members`"};
+}
+
+std::optional<Error> why_wait_continues(const Holders& wanted, std::uint64_t held, std::uint32_t members,
+                                        Error too_few) {
+  if (auto error = validate_wait(wanted, members)) return error;
+  if (held >= needed(wanted, members)) return std::nullopt;
+  return too_few;
 }
 
 }  // namespace hearsay::transfer

@@ -14,6 +14,10 @@ namespace hearsay::transfer {
 // found its cluster yet would say that all have the file.
 void count_unheard(FileStatus& status, const NodeInfo& node);
 // Why so many members cannot have a file, however long one waits; none: they can.
-std::optional<Error> fault_of_wait(const Holders& wanted, std::uint32_t members);
+std::optional<Error> validate_wait(const Holders& wanted, std::uint32_t members);
+// Decides every wait for a file: in the library, the agent and the command. None: enough members have it. Otherwise
+// the error with which the wait would end now; that is `too_few`, unless validate_wait knows a better one.
+std::optional<Error> why_wait_continues(const Holders& wanted, std::uint64_t held, std::uint32_t members,
+                                        Error too_few);
 
 }  // namespace hearsay::transfer

@@ -17,8 +17,8 @@ std::size_t bytes_of(const Selection& of) {
   return bytes;
 }
 
-std::optional<Error> fault_of_aggregation(const Selection& of) {
-  if (auto fault = fault_of(of)) return fault;
+std::optional<Error> validate_aggregation(const Selection& of) {
+  if (auto error = fault_of(of)) return error;
   if (bytes_of(of) <= kTallyBytesMax) return std::nullopt;
   return Error{Errc::too_large,
                "the key and its conditions take " + std::to_string(bytes_of(of)) + " bytes, and " +
@@ -47,8 +47,9 @@ unsigned aggregation_intervals(std::size_t members) {
 }
 
 void GossipAggregation::on_command(Context& context, CommandId id, const Tally& wanted) {
-  if (auto fault = fault_of_aggregation(wanted.of)) return refuse(context, id, *std::move(fault));
-  const auto same = std::ranges::find(running_, wanted.of, [](const Running& one) { return one.tally.of(); });
+  if (auto error = validate_aggregation(wanted.of)) return refuse(context, id, *std::move(error));
+  const auto same =
+      std::ranges::find(running_, wanted.of, [](const Running& running) { return running.tally.of(); });
   if (same != running_.end()) {
     same->waiting.push_back(id);
   } else if (running_.size() >= kTalliesMax) {
@@ -62,7 +63,7 @@ void GossipAggregation::on_command(Context& context, CommandId id, const Tally& 
 }
 
 bool GossipAggregation::on_withdraw(Context& /*context*/, CommandId command) {
-  return std::ranges::any_of(running_, [&](Running& one) { return std::erase(one.waiting, command) > 0; });
+  return std::ranges::any_of(running_, [&](Running& running) { return std::erase(running.waiting, command) > 0; });
 }
 
 GossipAggregation::Running& GossipAggregation::begin(Context& context, std::uint64_t id, Selection of,
@@ -78,13 +79,14 @@ bool GossipAggregation::on_message(Context& context, const Origin& origin, wire:
                                    ByteView body) {
   const auto share = wire::decode_aggregation(body);
   if (readable(context, share) == nullptr || !sender_of(context, origin, share->sender).valid()) return false;
-  auto running = std::ranges::find(running_, share->id, [](const Running& one) { return one.tally.id(); });
+  auto running =
+      std::ranges::find(running_, share->id, [](const Running& candidate) { return candidate.tally.id(); });
   if (running == running_.end()) {
     if (std::ranges::find(over_, share->id) != over_.end()) return false;
     Selection of{std::string(share->key)};
     for (const auto& [key, pattern] : share->where) of.where.emplace_back(key, pattern);
     const Duration left = std::chrono::milliseconds(share->left_ms);
-    if (left > longest(context) || fault_of_aggregation(of) || running_.size() >= kTalliesMax ||
+    if (left > longest(context) || validate_aggregation(of) || running_.size() >= kTalliesMax ||
         !joins_.spend(context.now.steady)) {
       context.counters.add(Count::dropped_tallies);
       return false;
@@ -110,7 +112,7 @@ void GossipAggregation::on_time(Context& context) {
   if (running_.empty()) tick_ = kNever;
   if (context.now.steady < tick_) return;
   tick_ = context.after(interval(context));
-  for (Running& one : running_) tell(context, one.tally);
+  for (Running& running : running_) tell(context, running.tally);
 }
 
 void GossipAggregation::end(Context& context, const Running& running) {
@@ -138,7 +140,7 @@ void GossipAggregation::tell(Context& context, RunningAggregation& tally) {
 
 Time GossipAggregation::next_deadline() const {
   Time next = tick_;
-  for (const Running& one : running_) next = std::min(next, one.tally.ends());
+  for (const Running& running : running_) next = std::min(next, running.tally.ends());
   return next;
 }
 

@@ -207,8 +207,8 @@ void Absences::watch(const Context& context, Entry& entry, MemberId id) const {
   if (context.members.address(id).is_loopback() && !context.config.advertise.is_loopback()) return;
   absence.connect_at = context.now.steady;
   std::set<std::uint16_t> ports;
-  for (const FoundInstance& one : index_->instances_of(entry.first)) {
-    if (one.listens && one.port != 0 && one.health != Health::critical) ports.insert(one.port);
+  for (const FoundInstance& instance : index_->instances_of(entry.first)) {
+    if (instance.listens && instance.port != 0 && instance.health != Health::critical) ports.insert(instance.port);
   }
   absence.ports.assign(ports.begin(), ports.end());
 }

@@ -30,6 +30,17 @@ bool is_about_member(std::string_view key) {
   return key == state_keys::kHealth || key == state_keys::kDc || key == kHealthPrefix;
 }
 
+std::set<std::string> instance_ids_in(const std::vector<std::string>& keys) {
+  std::set<std::string> ids;
+  for (const std::string& key : keys) {
+    if (is_about_member(key)) continue;
+    const bool facts = key.starts_with(kFactsPrefix);
+    if (facts || key.starts_with(kHealthPrefix))
+      ids.insert(key.substr((facts ? kFactsPrefix : kHealthPrefix).size()));
+  }
+  return ids;
+}
+
 MemberFacts facts_in(const NodeState& state) {
   MemberFacts facts;
   if (const std::string* dc = value_of(state, state_keys::kDc)) facts.datacenter = *dc;
@@ -84,7 +95,7 @@ void Catalogue::on_command(Context& context, CommandId id, const RegisterService
   ServiceInstance instance = command.instance;
   if (instance.id.empty()) instance.id = instance.service;
   for (const CheckResult& check : instance.checks) instance.health = std::max(instance.health, check.health);
-  if (auto fault = fault_of(instance)) return refuse(context, id, *std::move(fault));
+  if (auto error = fault_of(instance)) return refuse(context, id, *std::move(error));
   if (catalogue::is_any_address(instance.address)) instance.address.clear();
   const std::string key = catalogue::key_of_id(instance.id);
   const std::string facts = catalogue::encode_facts(instance);
@@ -127,16 +138,16 @@ std::vector<FoundInstance> Catalogue::read(const FindInstances& question, Time n
   std::vector<FoundInstance> out;
   const auto view = index_.view(question.service);
   if (view == nullptr) return out;
-  for (const FoundInstance& one : view->instances) {
-    if (one.overall() <= question.worst && has_tags(one, question.tags)) out.push_back(one);
+  for (const FoundInstance& instance : view->instances) {
+    if (instance.overall() <= question.worst && has_tags(instance, question.tags)) out.push_back(instance);
   }
   if (question.near.empty()) return out;
   const std::string& near = question.near == "self" ? self_ : question.near;
   std::map<std::string, std::size_t> ranks{{near, 0}};
   const auto nearest = answer_in<ReadNearest>(registry_->read(ReadNearest{near}, now));
-  for (const Distance& one : nearest) ranks.emplace(one.member, ranks.size());
-  std::ranges::stable_sort(out, {}, [&](const FoundInstance& one) {
-    const auto rank = ranks.find(one.member);
+  for (const Distance& distance : nearest) ranks.emplace(distance.member, ranks.size());
+  std::ranges::stable_sort(out, {}, [&](const FoundInstance& instance) {
+    const auto rank = ranks.find(instance.member);
     return rank == ranks.end() ? ranks.size() : rank->second;
   });
   return out;
@@ -215,48 +226,50 @@ void Catalogue::update(Context& context, const std::string& member, const std::v
   if (!id.valid()) return;
   const wire::Record* certificate =
       context.keys != nullptr ? context.keys->records.certificate(context.key_of(id)) : nullptr;
-  // Both keys of an instance are needed.
-  std::set<std::string> ids;
+  const std::set<std::string> ids = instance_ids_in(keys);
+  // An instance is built from both of its keys, even if only one has changed.
   std::vector<std::string> wanted{std::string(state_keys::kHealth), std::string(state_keys::kDc),
                                   std::string(kHealthPrefix)};
-  for (const std::string& key : keys) {
-    if (is_about_member(key)) continue;
-    const bool facts = key.starts_with(kFactsPrefix);
-    if (facts || key.starts_with(kHealthPrefix))
-      ids.insert(key.substr((facts ? kFactsPrefix : kHealthPrefix).size()));
+  for (const std::string& instance_id : ids) {
+    wanted.push_back(facts_key(instance_id));
+    wanted.push_back(health_key(instance_id));
   }
-  for (const std::string& one : ids) {
-    wanted.push_back(facts_key(one));
-    wanted.push_back(health_key(one));
-  }
+  // The member may have fallen silent before its first instances arrived here.
   if (!ids.empty() && !index_.has_instances(member)) {
     if (context.members.is_paused(context.now.steady, id)) begin_doubt(context, member, Doubt::Cause::paused);
     absences_.on_first_instances(context, id);
   }
   const auto state = answer_in<ReadState>(registry_->read(ReadState{member, wanted}, context.now.steady));
   index_.set_standing(context.now.wall, member, standing_of(context, id, state ? facts_in(*state) : MemberFacts{}));
-  for (const std::string& one : ids) {
-    const std::string* facts = state ? value_of(*state, facts_key(one)) : nullptr;
-    const std::string* health = state ? value_of(*state, health_key(one)) : nullptr;
+  for (const std::string& instance_id : ids) {
+    const std::string* facts = state ? value_of(*state, facts_key(instance_id)) : nullptr;
+    const std::string* health = state ? value_of(*state, health_key(instance_id)) : nullptr;
     ServiceInstance instance;
-    instance.id = one;
-    const bool is_valid = facts != nullptr && catalogue::decode_facts(*facts, instance);
-    const bool is_forbidden = is_valid && certificate != nullptr &&
-                              !context.keys->permits(*certificate, {trust::Resource::service, instance.service});
-    if (is_forbidden && member == self_ && index_.find(self_, one))
-      context.out.notify(
-          {context.now, Warning{"the service " + instance.service + " is no longer listed: this member's role " +
-                                certificate->role.name + " may not write it"}});
-    if (!is_valid || is_forbidden) {
-      index_.remove(context.now.wall, member, one);
+    instance.id = instance_id;
+    if (facts == nullptr || !catalogue::decode_facts(*facts, instance) ||
+        !admit_instance(context, member, certificate, instance_id, instance.service)) {
+      index_.remove(context.now.wall, member, instance_id);
       continue;
     }
     catalogue::decode_health(health == nullptr ? std::string_view() : *health, instance);
+    // A refused connection counts for more than the health that the member has last published.
     if (instance.listens && instance.health != Health::critical && absences_.is_refused(member, instance.port))
       mark_refused(instance);
     index_.put(context.now.wall, member, std::move(instance));
   }
   context.members.serves(id, index_.has_instances(member));
+}
+
+// A member can publish anything, so every reader checks its role. Only the member itself warns about it.
+bool Catalogue::admit_instance(Context& context, const std::string& member, const wire::Record* certificate,
+                               const std::string& instance_id, const std::string& service) const {
+  if (certificate == nullptr || context.keys->permits(*certificate, {trust::Resource::service, service}))
+    return true;
+  if (member == self_ && index_.find(self_, instance_id))
+    context.out.notify(
+        {context.now, Warning{"the service " + service + " is no longer listed: this member's role " +
+                              certificate->role.name + " may not write it"}});
+  return false;
 }
 
 catalogue::Standing Catalogue::standing_of(const Context& context, MemberId id, MemberFacts facts) const {

@@ -97,6 +97,8 @@ class Catalogue final : public Service {
   void on_accepted(Context& context, const component::Outcome& outcome);
   // Reads these keys again, of a member in the table.
   void update(Context& context, const std::string& member, const std::vector<std::string>& keys);
+  bool admit_instance(Context& context, const std::string& member, const wire::Record* certificate,
+                      const std::string& instance_id, const std::string& service) const;
   // What the table says about a member, together with what the member says itself.
   catalogue::Standing standing_of(const Context& context, MemberId id, MemberFacts facts) const;
   void review(Context& context, MemberId id);

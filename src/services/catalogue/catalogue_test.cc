@@ -44,8 +44,8 @@ TEST_F(CatalogueTest, a_node_finds_its_own_instance_first_without_knowing_its_na
   }
   const auto members = [&](const std::string& near) {
     std::string text;
-    for (const auto& one : catalogue.read(FindInstances{"web", Health::passing, {}, near}, steady))
-      text += one.member + " ";
+    for (const auto& instance : catalogue.read(FindInstances{"web", Health::passing, {}, near}, steady))
+      text += instance.member + " ";
     return text;
   };
   EXPECT_EQ(members(""), "n2 n3 n4 ");

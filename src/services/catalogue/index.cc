@@ -137,8 +137,8 @@ void Index::remove(WallTime now, const std::string& member, const std::string& i
   entry->second.instances.erase(held);
   touch(now, name, true);
   if (!service.instances.empty() || ++empty_ <= kEmptyServicesMax) return;
-  const auto oldest = std::ranges::min_element(services_, {}, [](const auto& one) {
-    return one.second.instances.empty() ? one.second.version : UINT64_MAX;
+  const auto oldest = std::ranges::min_element(services_, {}, [](const auto& candidate) {
+    return candidate.second.instances.empty() ? candidate.second.version : UINT64_MAX;
   });
   services_.erase(oldest);
   --empty_;

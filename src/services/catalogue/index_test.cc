@@ -49,7 +49,8 @@ TEST_F(CatalogueIndex, of_instances_with_one_id_and_epochs_only_the_newest_and_h
   };
   const auto listed = [&] {
     std::string text;
-    for (const FoundInstance& one : index.view("db")->instances) text += one.member + "/" + one.id + " ";
+    for (const FoundInstance& instance : index.view("db")->instances)
+      text += instance.member + "/" + instance.id + " ";
     return text;
   };
   report("n2", "9", Health::passing);

@@ -90,8 +90,8 @@ std::optional<Duration> Coordinates::read(const ReadRoundTrip& question, Time /*
 // come before them: they count as far as the farthest one that was.
 void Coordinates::add_by_zones(std::vector<Distance>& all) const {
   Duration at_home{};
-  for (const Distance& one : all) {
-    if (members_->zones().is_own(members_->find(one.member))) at_home = std::max(at_home, one.round_trip);
+  for (const Distance& distance : all) {
+    if (members_->zones().is_own(members_->find(distance.member))) at_home = std::max(at_home, distance.round_trip);
   }
   for (const MemberId id : members_->order()) {
     const auto* zone = members_->zones().of(id);
@@ -117,8 +117,8 @@ std::vector<Distance> Coordinates::read(const ReadNearest& question, Time /*now*
   std::ranges::stable_sort(all, {}, &Distance::round_trip);
   // Young coordinates can be wrong by more than the distance between two zones.
   if (has_zones())
-    std::stable_partition(all.begin(), all.end(), [&](const Distance& one) {
-      return members_->zones().is_own(members_->find(one.member));
+    std::stable_partition(all.begin(), all.end(), [&](const Distance& distance) {
+      return members_->zones().is_own(members_->find(distance.member));
     });
   return all;
 }

@@ -35,14 +35,14 @@ class CoordinatesTest : public tests::ComponentFixture {
   }
   std::string nearest(std::string from = {}) const {
     std::string names;
-    for (const Distance& one : read(ReadNearest{std::move(from)})) names += one.member + " ";
+    for (const Distance& distance : read(ReadNearest{std::move(from)})) names += distance.member + " ";
     return names;
   }
   static Coordinate at(double seconds_away) {
-    Coordinate one;
-    one.position[0] = seconds_away;
-    one.error = 0.1;
-    return one;
+    Coordinate coordinate;
+    coordinate.position[0] = seconds_away;
+    coordinate.error = 0.1;
+    return coordinate;
   }
   Coordinates coordinates{config, base::Rng(1)};
 };

@@ -61,9 +61,9 @@ Duration LatencyFilter::add(Duration round_trip) {
     --count_;
   }
   last_[count_++] = round_trip;
-  const auto& [one, two, three] = last_;
-  if (count_ < last_.size()) return std::max(one, two);  // the only value, or the larger of two
-  return std::max(std::min(one, two), std::min(std::max(one, two), three));
+  const auto& [first, second, third] = last_;
+  if (count_ < last_.size()) return std::max(first, second);  // the only value, or the larger of two
+  return std::max(std::min(first, second), std::min(std::max(first, second), third));
 }
 
 void Vivaldi::update(const Coordinate& other, Duration taken) {

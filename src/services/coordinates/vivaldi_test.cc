@@ -125,18 +125,18 @@ TEST(Vivaldi, absurd_coordinates_are_told_from_possible_ones) {
   EXPECT_TRUE(is_possible(kSecond));
   for (const double bad :
        {std::numeric_limits<double>::quiet_NaN(), std::numeric_limits<double>::infinity(), -1e300, 61.0}) {
-    Coordinate one;
-    one.position[7] = bad;
-    EXPECT_FALSE(is_possible(one)) << bad;
-    one = {};
-    one.height = bad;
-    EXPECT_FALSE(is_possible(one)) << bad;
-    one = {};
-    one.adjustment = bad;
-    EXPECT_FALSE(is_possible(one)) << bad;
-    one = {};
-    one.error = bad;
-    EXPECT_FALSE(is_possible(one)) << bad;
+    Coordinate coordinate;
+    coordinate.position[7] = bad;
+    EXPECT_FALSE(is_possible(coordinate)) << bad;
+    coordinate = {};
+    coordinate.height = bad;
+    EXPECT_FALSE(is_possible(coordinate)) << bad;
+    coordinate = {};
+    coordinate.adjustment = bad;
+    EXPECT_FALSE(is_possible(coordinate)) << bad;
+    coordinate = {};
+    coordinate.error = bad;
+    EXPECT_FALSE(is_possible(coordinate)) << bad;
   }
   Coordinate negative;
   negative.error = -1.4999;

@@ -25,11 +25,7 @@ constexpr std::size_t kDirectPacketsPerStepAndMember = 8;
 // the zone is.
 std::size_t direct_copies(std::size_t members) { return members < 10 ? 3 : members < 100 ? 2 : 1; }
 
-// A member whose port refuses gets the events by a comparison after its restart.
-bool takes_direct_events(const table::MemberTable& members, MemberId id) {
-  return members.contains(id) && !members.is_self(id) && table::is_up(members.row(id).verdict) &&
-         !members.row(id).refuses;
-}
+bool is_offer(const Bytes& message) { return message[1] == wire::kHearsayUserType; }
 
 }  // namespace
 
@@ -58,19 +54,25 @@ void DirectSender::add(const Context& context, LamportTime time, ByteView messag
 void DirectSender::add_offer(const Context& context, LamportTime time, ByteView offer) {
   // In a larger zone, gossip repeats it often enough, and not all members should fetch the event from this one.
   constexpr std::size_t kMembersMax = 99;
-  if (context.members.near_up() <= kMembersMax) add(context, time, offer);
+  if (context.members.near_up() <= kMembersMax) return add(context, time, offer);
+  // Serf agents understand no offers, so they need a round. If packets wait, their round will include this event.
+  if (!context.rumors.may_announce_events() && is_stream(context) && due_ == kNever)
+    repairs_.on_sent(context, time);
 }
+
+bool DirectSender::is_stream(const Context& context) const { return drained_at_ > context.after(kStreamBacklog); }
 
 void DirectSender::send_if_stream(const Context& context) {
-  if (due_ == kNever && !messages_.empty() && drained_at_ > context.after(kStreamBacklog))
-    due_ = context.after(kDirectStep);
+  if (due_ == kNever && !messages_.empty() && is_stream(context)) due_ = context.after(kDirectStep);
 }
 
-std::uint64_t DirectSender::lag(LamportTime clock) const {
-  return due_ == kNever ? 0 : clock.value - times_.front().value;
+std::uint64_t DirectSender::lag(Time now, LamportTime clock) const {
+  return std::max(due_ == kNever ? 0 : clock.value - times_.front().value, repairs_.lag(now, clock));
 }
 
-void DirectSender::on_time(Context& context) {
+void DirectSender::on_time(Context& context, const RecentEvents& recent, LamportTime clock) {
+  repairs_.on_time(context, recent, clock);
+  second_offers_.on_time(context);
   if (context.now.steady < due_) return;
   std::size_t budget = kDirectPacketsPerStep;
   for (std::size_t packet = 0; packet < kDirectPacketsPerStepAndMember && !messages_.empty(); ++packet) {
@@ -79,6 +81,7 @@ void DirectSender::on_time(Context& context) {
       if (takes_direct_events(context.members, recipients_.back())) send_packet(context, recipients_.back());
     }
     if (!recipients_.empty()) break;
+    repairs_.on_sent(context, times_[in_packet_ - 1]);
     drop_first(in_packet_);
   }
   due_ = messages_.empty() ? kNever : context.after(kDirectStep);
@@ -86,6 +89,9 @@ void DirectSender::on_time(Context& context) {
 
 void DirectSender::begin_packet(const Context& context) {
   in_packet_ = component::count_for_one_packet(context, std::span<const Bytes>(messages_));
+  for (const Bytes& message : std::span(messages_).first(in_packet_)) {
+    if (is_offer(message)) second_offers_.add(context, message);
+  }
   for (std::size_t copy = 0; copy < direct_copies(context.members.near_up()); ++copy) {
     for (const MemberId id : context.members.nearby()) {
       if (takes_direct_events(context.members, id)) recipients_.push_back(id);
@@ -97,8 +103,7 @@ void DirectSender::send_packet(Context& context, MemberId recipient) const {
   const component::Peer peer = component::peer_of(context.members, recipient);
   std::vector<ByteView> packet;
   for (const Bytes& message : std::span(messages_).first(in_packet_)) {
-    const bool is_offer = message[1] == wire::kHearsayUserType;
-    if (!is_offer || peer.audience == broadcast::Audience::hearsay) packet.emplace_back(message);
+    if (!is_offer(message) || peer.audience == broadcast::Audience::hearsay) packet.emplace_back(message);
   }
   if (!packet.empty()) context.out.send_encoded(peer, std::span<const ByteView>(packet));
 }

@@ -2,13 +2,15 @@
 // earlier releases, and in the heartbeat protocol.
 //
 // Plain gossip passes on about one packet of events a second, and members drop an event once 512 later ones have
-// come. So the member that fires a stream, or brings it into its zone, does not rely on others. Gossip and
-// comparisons continue, and make up for lost packets.
+// come. So the member that fires a stream, or brings it into its zone, does not rely on others. Lost packets
+// are made up for by repair_rounds.h, and by gossip and comparisons, which continue.
 #pragma once
 
 #include <vector>
 
 #include "membership/component/context.h"
+#include "services/events/repair_rounds.h"
+#include "services/events/second_offers.h"
 
 namespace hearsay::services {
 
@@ -20,11 +22,14 @@ class DirectSender {
   void add(const component::Context& context, LamportTime time, ByteView message);
   // The same for the offer of an event that is larger than a packet.
   void add_offer(const component::Context& context, LamportTime time, ByteView offer);
-  // How far the clock has moved on since the oldest event that some members have not been sent.
-  std::uint64_t lag(LamportTime clock) const;
+  // How far the clock has moved on since the oldest event that some members have not been sent, or only in a
+  // packet.
+  std::uint64_t lag(Time now, LamportTime clock) const;
 
-  void on_time(component::Context& context);
-  Time next_deadline() const { return due_; }
+  void on_time(component::Context& context, const RecentEvents& recent, LamportTime clock);
+  // False: the stream is not one of this sender's.
+  bool on_stream_end(StreamId stream) { return repairs_.on_stream_end(stream); }
+  Time next_deadline() const { return first_of(due_, second_offers_.next_deadline(), repairs_.next_deadline()); }
 
   template <class Archive>
   void fields(Archive& archive) {
@@ -32,6 +37,7 @@ class DirectSender {
   }
 
  private:
+  bool is_stream(const component::Context& context) const;
   void send_if_stream(const component::Context& context);
   void begin_packet(const component::Context& context);
   void send_packet(component::Context& context, MemberId recipient) const;
@@ -43,6 +49,8 @@ class DirectSender {
   std::vector<MemberId> recipients_;  // that still lack that packet
   Time drained_at_{};                 // when plain gossip will have carried all events so far
   Time due_ = kNever;
+  SecondOffers second_offers_;
+  RepairRounds repairs_;
 };
 
 }  // namespace hearsay::services

@@ -68,8 +68,8 @@ UserEvent notice_of(const wire::UserEvent& event) {
 // ---- our own events ----
 
 void Events::on_command(Context& context, CommandId id, const FireEvent& event) {
-  if (auto fault = fault_of_event_name(event.name)) {
-    refuse(context, id, *std::move(fault));
+  if (auto error = fault_of_event_name(event.name)) {
+    refuse(context, id, *std::move(error));
   } else if (knows_clock_ || context.members.up() < 2) {
     throttle(context, {id, event});
   } else if (fires_.size() >= kFiresMax) {
@@ -93,7 +93,7 @@ void Events::throttle(Context& context, Fire wanted) {
          "name and payload take " + std::to_string(bytes) + " bytes, and " + std::to_string(most) + " fit",
          "send less, for example where the rest can be read, or raise events.bytes_max on all members"});
   }
-  if (auto fault = fault_of_load(context)) return refuse(context, wanted.id, *std::move(fault));
+  if (auto error = validate_load(context)) return refuse(context, wanted.id, *std::move(error));
   const auto due = context.members.up() > 1 ? throttle_.reserve(context, bytes) : context.now.steady;
   if (!due) {
     return refuse(context, wanted.id,
@@ -113,10 +113,10 @@ void Events::fire_throttled(Context& context) {
   }
 }
 
-std::optional<Error> Events::fault_of_load(const Context& context) {
-  if (auto fault = too_much_news(context)) return fault;
+std::optional<Error> Events::validate_load(const Context& context) {
+  if (auto error = too_much_news(context)) return error;
   const std::uint64_t in_gossip = context.members.near_up() > 1 ? context.rumors.whole_events().rumors : 0;
-  const std::uint64_t unsent = direct_.lag(clock_.reading()) + throttled_.size();
+  const std::uint64_t unsent = direct_.lag(context.now.steady, clock_.reading()) + throttled_.size();
   const std::uint64_t waiting = std::max(in_gossip, unsent);
   if (waiting >= kEventTimesMax / 2) crowded_until_ = context.after(kCrowdedFor);
   // The margin is for the events that other members fire meanwhile.
@@ -159,12 +159,12 @@ void Events::fire(Context& context, const Fire& fire) {
 
 void Events::on_command(Context& context, CommandId id, const HandOverEvents& command) {
   clock_due_ = kNever;
-  for (const Fire& one : std::exchange(fires_, {})) {
-    refuse(context, one.id,
+  for (const Fire& fire : std::exchange(fires_, {})) {
+    refuse(context, fire.id,
            {Errc::wrong_state, "this node ends before it knows the time of events", "fire it at another member"});
   }
-  for (const Fire& one : std::exchange(throttled_, {}))
-    refuse(context, one.id,
+  for (const Fire& fire : std::exchange(throttled_, {}))
+    refuse(context, fire.id,
            {Errc::wrong_state, "this node is stopping, so the event was not sent", "fire it at another member"});
   if (!hand_over_.is_needed(context)) return done<HandOverEvents>(context, id, {});
   hand_over_.begin(context, id, command.timeout, list_of(recent_.all()));
@@ -253,7 +253,7 @@ bool Events::tells_on(Context& context) {
 
 void Events::fire_waiting(Context& context) {
   clock_due_ = kNever;
-  for (Fire& one : std::exchange(fires_, {})) throttle(context, std::move(one));
+  for (Fire& fire : std::exchange(fires_, {})) throttle(context, std::move(fire));
 }
 
 // ---- events of others ----
@@ -392,10 +392,11 @@ void Events::merge(Context& context, const Origin& origin, LamportTime time,
   for (const auto& slot : events) {
     for (const auto& event : slot.events) {
       // Serf's list does not say which events allow coalescing.
-      const wire::UserEvent one{slot.time, event.name, event.payload,
-                                delivery_.coalesces(context.now.steady, std::string(event.name)), event.proof};
-      if (is_permitted(context, one) && clock_.witness(context.now.steady, one.time) && take(context, one))
-        hear(context, one, from_afar);
+      const wire::UserEvent message{slot.time, event.name, event.payload,
+                                    delivery_.coalesces(context.now.steady, std::string(event.name)), event.proof};
+      if (is_permitted(context, message) && clock_.witness(context.now.steady, message.time) &&
+          take(context, message))
+        hear(context, message, from_afar);
     }
   }
 }
@@ -434,7 +435,7 @@ void Events::on_time(Context& context) {
   if (context.now.steady >= fetch_due_) fetch_asked_for(context);
   delivery_.on_time(context);
   hand_over_.on_time(context, rng_);
-  direct_.on_time(context);
+  direct_.on_time(context, recent_, clock_.reading());
   gaps_.on_time(context);
   fire_throttled(context);
   pulls_.on_time(context, rng_, seen_, std::max(since_, oldest_time()));

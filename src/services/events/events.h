@@ -123,7 +123,7 @@ class Events final : public Service {
   void throttle(Context& context, Fire wanted);
   void fire_throttled(Context& context);
   // Why no event can be fired now.
-  std::optional<Error> fault_of_load(const Context& context);
+  std::optional<Error> validate_load(const Context& context);
   void fire(Context& context, const Fire& fire);
   // Sends the events that waited for the clock.
   void fire_waiting(Context& context);

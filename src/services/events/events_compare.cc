@@ -135,6 +135,7 @@ void Events::exchange(Context& context, MemberId peer) {
 bool Events::on_list(Context& context, const Origin& origin, const wire::SerfPushPull& list) {
   const bool ours = origin.answers_us();
   if (ours && hand_over_.on_answer(context, origin.stream)) return true;
+  if (ours && direct_.on_stream_end(origin.stream)) return true;
   if (ours && pulls_.opened(origin.stream)) {
     pulls_.on_stream_end(origin.stream);
     merge(context, origin, list.event_time, list.events);
@@ -162,6 +163,7 @@ bool Events::on_pull(Context& context, const Origin& origin, ByteView body) {
 
 void Events::on_stream_end(Context& context, StreamId stream, const std::string& why) {
   hand_over_.on_stream_end(stream);
+  direct_.on_stream_end(stream);
   if (fetches_.opened(stream)) {
     if (!fetches_.on_stream_end(context, stream)) look_again(context);
   } else if (pulls_.opened(stream)) {

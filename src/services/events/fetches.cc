@@ -9,11 +9,12 @@ namespace hearsay::services {
 using component::Context;
 
 void Fetches::on_offer(Context& context, const Address& holder, const wire::EventName& event) {
-  auto wanted = std::ranges::find_if(
-      wanted_, [&](const Wanted& one) { return one.event.time == event.time && one.event.hash == event.hash; });
+  auto wanted = std::ranges::find_if(wanted_, [&](const Wanted& fetch) {
+    return fetch.event.time == event.time && fetch.event.hash == event.hash;
+  });
   if (wanted == wanted_.end()) {
-    const auto of_one = std::ranges::count_if(wanted_, [&](const Wanted& one) {
-      return one.from == holder || std::ranges::find(one.holders, holder) != one.holders.end();
+    const auto of_one = std::ranges::count_if(wanted_, [&](const Wanted& fetch) {
+      return fetch.from == holder || std::ranges::find(fetch.holders, holder) != fetch.holders.end();
     });
     if (wanted_.size() >= kWantedMax || static_cast<std::size_t>(of_one) >= kWantedOfOneMax)
       return context.counters.add(Count::dropped_events);
@@ -26,11 +27,12 @@ void Fetches::on_offer(Context& context, const Address& holder, const wire::Even
 }
 
 void Fetches::fetch(Context& context) {
-  auto running = std::ranges::count_if(wanted_, [](const Wanted& one) { return one.stream.value != 0; });
+  auto running = std::ranges::count_if(wanted_, [](const Wanted& fetch) { return fetch.stream.value != 0; });
   for (Wanted& wanted : wanted_) {
     if (static_cast<std::size_t>(running) >= kFetchesMax) return;
     if (wanted.stream.value != 0) continue;
-    const auto holder = std::ranges::find_if(wanted.holders, [this](const Address& one) { return !is_busy(one); });
+    const auto holder =
+        std::ranges::find_if(wanted.holders, [this](const Address& address) { return !is_busy(address); });
     if (holder == wanted.holders.end()) continue;
     Bytes message;
     base::ByteWriter writer(message);
@@ -45,12 +47,12 @@ void Fetches::fetch(Context& context) {
 
 bool Fetches::is_busy(const Address& holder) const {
   return std::ranges::any_of(wanted_,
-                             [&](const Wanted& one) { return one.stream.value != 0 && one.from == holder; });
+                             [&](const Wanted& fetch) { return fetch.stream.value != 0 && fetch.from == holder; });
 }
 
 void Fetches::on_event(Context& context, LamportTime time, std::uint64_t hash) {
-  if (std::erase_if(wanted_, [&](const Wanted& one) { return one.event.time == time && one.event.hash == hash; }) >
-      0)
+  if (std::erase_if(wanted_,
+                    [&](const Wanted& fetch) { return fetch.event.time == time && fetch.event.hash == hash; }) > 0)
     fetch(context);
 }
 

@@ -128,13 +128,13 @@ void HandOver::on_time(Context& context, base::Rng& rng) {
                "Serf agents may lack it: fire it again with a smaller payload"});
 }
 
-void HandOver::finish(Context& context, const std::optional<Error>& fault) {
+void HandOver::finish(Context& context, const std::optional<Error>& error) {
   due_ = kNever;
   list_ = {};
   streams_.clear();
   for (const CommandId command : std::exchange(commands_, {})) {
-    if (fault) {
-      refuse(context, command, *fault);
+    if (error) {
+      refuse(context, command, *error);
     } else {
       done<HandOverEvents>(context, command, {});
     }

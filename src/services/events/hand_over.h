@@ -48,7 +48,7 @@ class HandOver {
   bool send_rumors(component::Context& context, base::Rng& rng);
   void send_list(component::Context& context, base::Rng& rng);
   Error unconfirmed_events() const;
-  void finish(component::Context& context, const std::optional<Error>& fault);
+  void finish(component::Context& context, const std::optional<Error>& error);
 
   Time fresh_until_{};                 // of the last event
   std::deque<std::string> names_;      // of the last events, the latest first

@@ -1,11 +1,13 @@
 // Slows down a node's own events while those of the whole cluster would replace its list of recent events within
 // less than two seconds, by their number or by their size. Members need that time to fetch what they have missed.
+// Members of earlier releases in other zones need a minute, because only gossip and comparisons reach them.
 #pragma once
 
 #include <algorithm>
 #include <optional>
 
 #include "membership/component/context.h"
+#include "membership/component/zone_rules.h"
 #include "services/events/fetches.h"
 #include "services/events/recent.h"
 
@@ -19,6 +21,8 @@ class EventThrottle {
   // Counts an event of another member.
   void add(const component::Context& context, std::size_t bytes) {
     count(context, bytes, context.after(kBacklogOfOthersMax));
+    // As with kBacklogOfOthersMax, the events of others delay ours, but get none refused.
+    count_for_old_zones(context, bytes, context.after(kOldBurst + kWaitMax / 2));
   }
 
   // Counts an event of this node, and says when to fire it. Nothing: it would wait for too long.
@@ -27,14 +31,18 @@ class EventThrottle {
     Duration wait = std::max(number_drained_at_ - context.after(kSecond), Duration{});
     // A flood of large events does not hold up the small ones.
     if (bytes > kSmallEventBytes) wait = std::max(wait, bytes_drained_at_ - context.after(kListLasts));
+    const bool waits_for_old_zone = old_drained_at_ > context.after(kOldBurst) && has_old_zone(context);
+    if (waits_for_old_zone) wait = std::max(wait, old_drained_at_ - context.after(kOldBurst));
     if (wait > kWaitMax) return std::nullopt;
     count(context, bytes, kNever);
+    // Without an old zone, the backlog stays just above a burst, so that one is noticed when it comes.
+    count_for_old_zones(context, bytes, waits_for_old_zone ? kNever : context.after(kOldBurst + kSecond));
     return context.after(wait);
   }
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(bytes_drained_at_, number_drained_at_);
+    archive(bytes_drained_at_, number_drained_at_, old_drained_at_, next_zone_search_, has_old_zone_);
   }
 
  private:
@@ -44,6 +52,24 @@ class EventThrottle {
   static constexpr Duration kWaitMax = 4 * kSecond;
   // Serf agents and earlier releases do not slow down. Their flood delays our events, but gets none refused.
   static constexpr Duration kBacklogOfOthersMax = kWaitMax;
+  static constexpr Duration kOldListLasts = 64 * kSecond;
+  static constexpr Duration kOldBurst = kOldListLasts / 2;
+
+  // The search decodes the tags of all far members, so its result is kept for a while.
+  bool has_old_zone(const component::Context& context) {
+    if (context.now.steady >= next_zone_search_) {
+      has_old_zone_ = component::has_far_member_of_earlier_release(context.members);
+      next_zone_search_ = context.after(kSecond);
+    }
+    return has_old_zone_;
+  }
+  // An event that is larger than a packet is fetched over TCP, so its size matters only up to that.
+  void count_for_old_zones(const component::Context& context, std::size_t bytes, Time most) {
+    const std::size_t room =
+        std::max(std::min(bytes, context.rumors.message_bytes_max()) + kEventExtraBytes, kSmallEventBytes);
+    extend(context, old_drained_at_,
+           kOldListLasts * static_cast<Duration::rep>(room) / static_cast<Duration::rep>(kEventsBytesMax), most);
+  }
 
   static void extend(const component::Context& context, Time& drained_at, Duration by, Time most) {
     drained_at = std::max(drained_at, std::min(later(std::max(drained_at, context.now.steady), by), most));
@@ -51,7 +77,8 @@ class EventThrottle {
   void count(const component::Context& context, std::size_t bytes, Time most) {
     const auto list_bytes = static_cast<Duration::rep>(list_bytes_max(context.config.events.bytes_max));
     // An earlier release notes only so many offers of a member, and does not pull the rest.
-    if (bytes + kEventExtraBytes > context.rumors.message_bytes_max() && !context.rumors.may_announce_events())
+    const bool is_offered = bytes + kEventExtraBytes > context.rumors.message_bytes_max();
+    if (is_offered && (!context.rumors.may_announce_events() || has_old_zone(context)))
       bytes = std::max(bytes, static_cast<std::size_t>(list_bytes) / (kWantedOfOneMax - 1));
     extend(context, bytes_drained_at_, kListLasts * static_cast<Duration::rep>(bytes) / list_bytes, most);
     extend(context, number_drained_at_, kSecond / static_cast<Duration::rep>(kEventsASecond), most);
@@ -59,6 +86,9 @@ class EventThrottle {
 
   Time bytes_drained_at_{};
   Time number_drained_at_{};
+  Time old_drained_at_{};
+  Time next_zone_search_{};
+  bool has_old_zone_ = false;
 };
 
 }  // namespace hearsay::services

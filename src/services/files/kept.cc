@@ -4,14 +4,13 @@
 
 #include "hearsay/kv_signed.h"
 #include "hearsay/rollouts.h"
+#include "services/rollout_keys.h"
 
 namespace hearsay::services::files {
 namespace {
 
-constexpr std::string_view kCopyMark = "///good/";  // docs/protocol/rollouts.md
-
-std::optional<Record> record_in_copy(std::string_view value) {
-  if (value.starts_with('=')) value.remove_prefix(1);
+std::optional<Record> record_in_copy(std::string value) {
+  rollout::unescape_copy(value);
   const auto parts = read_signed(value);
   return decode_record(parts ? parts->value : value);
 }
@@ -35,7 +34,7 @@ std::optional<GoodVersions> read_good_versions(const Reader& read, const std::st
   for (std::size_t slash = key.rfind('/'); slash != std::string::npos; slash = key.rfind('/', slash - 1)) {
     const std::string prefix = key.substr(0, slash + 1);
     const std::string rest = key.substr(slash + 1);
-    const std::string records = std::string(kRolloutKeyPrefix) + prefix + "//";
+    const std::string records = rollout::records_folder_of(prefix);
     const auto last = answer_in<ReadKv>(read(ReadKv{records + "last"}));
     if (!last) continue;
     const auto values = answer_in<ReadRolloutVersion>(read(ReadRolloutVersion{prefix, first_field(last->value)}));
@@ -60,10 +59,9 @@ std::vector<Announced> read_kept(const Reader& read) {
     const auto page = answer_in<ListKv>(read(list));
     if (page.empty()) return all;
     for (const KvEntry& entry : page) {
-      const std::size_t mark = entry.key.find(kCopyMark, kKeepKeyPrefix.size() - 1);
-      if (mark == std::string::npos) continue;
-      const std::string name =
-          (entry.key.substr(0, mark + 1) + entry.key.substr(mark + kCopyMark.size())).substr(kKeepKeyPrefix.size());
+      const auto original = rollout::original_of_copy(entry.key);
+      if (!original) continue;
+      const std::string name = original->substr(kFileKeyPrefix.size());
       auto record = record_in_copy(answer_in<ReadKv>(read(ReadKv{entry.key})).value_or(KvEntry{}).value);
       if (record && !fault_of_file_name(name)) all.push_back({name, *std::move(record), {}});
       if (all.size() == kKeptMax) return all;

@@ -69,7 +69,7 @@ std::vector<std::string> Neighbours::ring_of(const std::string& zone) const {
   std::ranges::sort(order);
   std::vector<std::string> ring;
   ring.reserve(order.size());
-  for (auto& one : order) ring.push_back(std::move(one.second));
+  for (auto& ranked : order) ring.push_back(std::move(ranked.second));
   return ring;
 }
 

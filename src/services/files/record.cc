@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/hex.h"
 #include "hearsay/files.h"
 #include "hearsay/kv.h"
 
@@ -10,7 +11,6 @@ namespace hearsay::services::files {
 namespace {
 
 constexpr std::string_view kRecordHead = "hearsay-file 1\n";
-constexpr std::string_view kHexDigits = "0123456789abcdef";
 constexpr std::size_t kWhereMax = 16;
 
 std::optional<std::uint64_t> record_number(std::string_view text, int radix, std::uint64_t most) {
@@ -28,17 +28,13 @@ std::uint32_t Contents::bytes_of(std::uint32_t piece) const {
       std::min<std::uint64_t>(kPieceBytes, size - std::uint64_t{piece} * kPieceBytes));
 }
 
-std::string to_hex(const wire::FileHash& hash) {
-  std::string text;
-  for (const std::uint8_t byte : hash) text += {kHexDigits[byte >> 4], kHexDigits[byte & 15]};
-  return text;
-}
+std::string to_hex(const wire::FileHash& hash) { return base::to_hex(hash); }
 
 std::optional<wire::FileHash> hash_of_hex(std::string_view text) {
   wire::FileHash hash{};
   if (text.size() != 2 * hash.size()) return std::nullopt;
   for (std::size_t i = 0; i < text.size(); ++i) {
-    const std::size_t digit = kHexDigits.find(text[i]);
+    const std::size_t digit = base::kHexDigits.find(text[i]);
     if (digit == std::string_view::npos) return std::nullopt;
     hash[i / 2] = static_cast<std::uint8_t>(hash[i / 2] * 16u + digit);
   }
@@ -48,7 +44,7 @@ std::optional<wire::FileHash> hash_of_hex(std::string_view text) {
 std::string encode(const Record& record) {
   std::string text(kRecordHead);
   text += "size " + std::to_string(record.contents.size) + "\nmode ";
-  for (const unsigned shift : {6u, 3u, 0u}) text += kHexDigits[record.mode >> shift & 7];
+  for (const unsigned shift : {6u, 3u, 0u}) text += base::kHexDigits[record.mode >> shift & 7];
   text += "\nsha256 " + to_hex(record.sha256) + "\nid " + to_hex(record.contents.id) + "\norigin " + record.origin +
           "\n";
   if (!record.zone.empty()) text += "zone " + record.zone + "\n";
@@ -84,7 +80,7 @@ std::optional<Record> decode_record(std::string_view text) {
   return record;
 }
 
-std::optional<Error> fault_of_where(const Tags& where) {
+std::optional<Error> validate_where(const Tags& where) {
   const auto is_bad = [](const auto& tag) {
     return tag.first.empty() || tag.first.find_first_of("=\n") != std::string::npos ||
            tag.second.find('\n') != std::string::npos;

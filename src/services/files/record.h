@@ -36,11 +36,11 @@ struct Record {
   bool operator==(const Record&) const = default;
 };
 
-// REQUIRES: fault_of_where finds nothing.
+// REQUIRES: validate_where finds nothing.
 std::string encode(const Record& record);
 // None: it is no record, or one of a later format.
 std::optional<Record> decode_record(std::string_view text);
-std::optional<Error> fault_of_where(const Tags& where);
+std::optional<Error> validate_where(const Tags& where);
 bool is_wanted(const Record& record, const Tags& tags);
 
 std::string to_hex(const wire::FileHash& hash);

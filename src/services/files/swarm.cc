@@ -68,12 +68,12 @@ void Swarm::dial(Time now) {
   auto changes = neighbours_.next(now, linked, have_.is_full() ? std::nullopt : std::optional(quiet(now)), lags);
   for (std::string& peer : changes.dial) actions_.emplace_back(Dial{std::move(peer)});
   const auto dropped =
-      std::ranges::find_if(links_, [&](const auto& one) { return one.second.peer == changes.drop; });
+      std::ranges::find_if(links_, [&](const auto& entry) { return entry.second.peer == changes.drop; });
   if (dropped != links_.end()) close(now, dropped->first);
 }
 
 void Swarm::on_link(Time now, LinkId id, const std::string& peer, bool dialled) {
-  const auto other = std::ranges::find_if(links_, [&](const auto& one) { return one.second.peer == peer; });
+  const auto other = std::ranges::find_if(links_, [&](const auto& entry) { return entry.second.peer == peer; });
   // If both have dialled at once, both keep the connection of the smaller name.
   const bool is_spare = other != links_.end() && other->second.dialled != dialled && dialled != (self_ < peer);
   if (is_spare || neighbours_.is_banned(now, peer) || (other == links_.end() && links_.size() >= kLinksMax)) {
@@ -274,7 +274,7 @@ void Swarm::pump(Time now, LinkId id, Link& link) {
 // Few requests keep the choice fresh. But a line must not idle while the next request is on its way.
 std::size_t Swarm::window_of(const Link& link) const {
   if (link.far) {
-    const auto far = std::ranges::count_if(links_, [](const auto& one) { return one.second.far; });
+    const auto far = std::ranges::count_if(links_, [](const auto& entry) { return entry.second.far; });
     return std::clamp<std::size_t>(kFarRequestsWanted / static_cast<std::size_t>(far), 1, kFarWindowMax);
   }
   return std::clamp<std::size_t>(kRequestsWanted / links_.size(), 1, kNearWindowMax);

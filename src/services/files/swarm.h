@@ -1,8 +1,8 @@
 // One member's part in spreading one file: whom to connect to, which piece to ask of whom, and what to tell.
 //
 // A state machine like Node, but beside it, because pieces must not pass the loop that gossips. It never sees the
-// bytes of a file. Its driver moves and checks them: runtime/transfer with sockets and a disk, sim/file_spread with
-// a model of the lines.
+// bytes of a file. Its driver moves and checks them: runtime/transfer with sockets and a disk,
+// sim/files/file_spread with a model of the lines.
 //
 // Neighbours tell each other which pieces they have. A member asks each neighbour for the piece that the fewest of
 // its neighbours have. If a piece is slow to come, it asks an idle neighbour for it, too. Another zone is asked

@@ -28,24 +28,24 @@ std::optional<Error> fault_of(const FileLimits& limits) {
 
 std::string FileStatus::line() const {
   constexpr std::size_t kNamedMax = 3;
-  std::string troubles;
-  std::size_t troubled = 0;
+  std::string errors;
+  std::size_t with_errors = 0;
   std::uint32_t least = 100, most = 0;
-  for (const Lacking& one : lacking) {
-    if (one.trouble.empty()) {
-      least = std::min(least, one.percent);
-      most = std::max(most, one.percent);
-    } else if (++troubled <= kNamedMax) {
-      troubles += "; " + one.member + ": " + one.trouble;
+  for (const Lacking& laggard : lacking) {
+    if (laggard.trouble.empty()) {
+      least = std::min(least, laggard.percent);
+      most = std::max(most, laggard.percent);
+    } else if (++with_errors <= kNamedMax) {
+      errors += "; " + laggard.member + ": " + laggard.trouble;
     }
   }
   std::string text = std::to_string(held) + " of " + std::to_string(members) + (held == 1 ? " has it" : " have it");
-  if (const std::size_t moving = lacking.size() - troubled; moving > 0) {
+  if (const std::size_t moving = lacking.size() - with_errors; moving > 0) {
     text += "; " + std::to_string(moving) + (moving == 1 ? " is at " : " are at ") + std::to_string(least) +
             (least == most ? "" : ".." + std::to_string(most)) + " %";
   }
-  text += troubles;
-  if (troubled > kNamedMax) text += "; " + std::to_string(troubled - kNamedMax) + " more with trouble";
+  text += errors;
+  if (with_errors > kNamedMax) text += "; " + std::to_string(with_errors - kNamedMax) + " more with trouble";
   if (failed > 0) text += "; not counted: " + std::to_string(failed) + " failed";
   if (others > 0)
     text += (failed > 0 ? ", " : "; not counted: ") + std::to_string(others) + " that cannot hold files";

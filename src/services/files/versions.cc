@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/ascii.h"
+#include "base/hex.h"
 #include "base/utf8.h"
 #include "services/files/kept.h"
 
@@ -18,7 +19,7 @@ std::optional<Error> select_by_hash(std::vector<Announced>& versions, const std:
                                     const std::string& given) {
   const std::string digits = base::lower_case(given);
   const std::string cure = "`hearsay file history " + name + "` lists the versions with their SHA-256";
-  if (digits.size() < 4 || digits.find_first_not_of("0123456789abcdef") != std::string::npos)
+  if (digits.size() < 4 || !base::is_hex(digits))
     return Error{Errc::invalid_argument,
                  base::in_quotes(given) + " is not the first four or more digits of a SHA-256", cure};
   std::erase_if(versions,

@@ -15,7 +15,7 @@ constexpr std::string_view kHeldHead = "v1";
 constexpr std::size_t kShortIdDigits = 16;
 // Among the ids of a member that publishes receipts. Version 0.3 takes both for files that it does not know.
 constexpr std::string_view kReceiptsMark = "0000000000000000";
-constexpr std::size_t kTroubleBytesMax = 200;
+constexpr std::size_t kErrorBytesMax = 200;
 constexpr Duration kUnreportedMax = std::chrono::seconds(20);
 constexpr Duration kUnheardMax = std::chrono::seconds(5);
 
@@ -48,18 +48,18 @@ std::uint32_t percent_of(const Progress& progress, const Contents& contents) {
   return static_cast<std::uint32_t>(progress.bytes_here * 100 / std::max<std::uint64_t>(contents.size, 1));
 }
 
-std::string trouble_of(std::uint64_t quiet_s, std::string_view trouble) {
-  if (quiet_s == 0) return std::string(trouble);
+std::string describe_delay(std::uint64_t quiet_s, std::string_view error) {
+  if (quiet_s == 0) return std::string(error);
   return "nothing from anybody for " + std::to_string(quiet_s) + "s" +
-         (trouble.empty() ? "" : " (" + std::string(trouble) + ")");
+         (error.empty() ? "" : " (" + std::string(error) + ")");
 }
 
-// One line of the value of kComingKey: "ID PERCENT STUCK QUIET TROUBLE".
+// One line of the value of kComingKey: "ID PERCENT STUCK QUIET ERROR".
 struct ComingLine {
   std::uint32_t percent = 0;
   std::uint32_t stuck = 0;
   std::uint32_t quiet_s = 0;
-  std::string_view trouble;
+  std::string_view error;
 };
 ComingLine coming_line(const MemberFiles& member, const std::string& id) {
   ComingLine out;
@@ -72,19 +72,19 @@ ComingLine coming_line(const MemberFiles& member, const std::string& id) {
     rest.remove_prefix(std::min(rest.size(), static_cast<std::size_t>(end - rest.data()) + 1));
   }
   out.percent = std::min(out.percent, 100u);
-  out.trouble = rest.substr(0, kTroubleBytesMax);
+  out.error = rest.substr(0, kErrorBytesMax);
   return out;
 }
 
 FileStatus::Lacking lacking_of(const MemberFiles& member, const std::string& id, Duration file_age) {
   const ComingLine line = coming_line(member, id);
   const auto age_s = static_cast<std::uint64_t>(member.coming_age / std::chrono::seconds(1));
-  std::string trouble = trouble_of(line.quiet_s == 0 ? 0 : line.quiet_s + age_s, line.trouble);
+  std::string error = describe_delay(line.quiet_s == 0 ? 0 : line.quiet_s + age_s, line.error);
   if (file_age > kUnreportedMax && member.coming.find(id) == std::string::npos)
-    trouble = "it has not heard of the file, or refuses its announcement";
-  if (member.member.status == Status::suspect) trouble = "it does not answer";
-  if (member.member.unreachable_since) trouble = "its zone is cut off";
-  return {member.member.name, line.percent, std::move(trouble)};
+    error = "it has not heard of the file, or refuses its announcement";
+  if (member.member.status == Status::suspect) error = "it does not answer";
+  if (member.member.unreachable_since) error = "its zone is cut off";
+  return {member.member.name, line.percent, std::move(error)};
 }
 
 void take_values(MemberFiles& member, const NodeState& state) {
@@ -128,7 +128,7 @@ std::string coming_text(const OwnProgress& own, bool with_seconds) {
     if (!stuck && progress.state != FileInfo::State::coming) continue;
     text += short_id(contents) + " " + std::to_string(percent_of(progress, contents)) + (stuck ? " 1 " : " 0 ") +
             std::to_string(with_seconds ? progress.quiet_s : std::min(progress.quiet_s, 1u)) + " " +
-            progress.trouble.substr(0, std::min(progress.trouble.find('\n'), kTroubleBytesMax)) + "\n";
+            progress.error.substr(0, std::min(progress.error.find('\n'), kErrorBytesMax)) + "\n";
   }
   return text;
 }
@@ -140,12 +140,12 @@ const Announced* View::find(std::string_view name) const {
 
 const MemberFiles* View::find_member(std::string_view name) const {
   const auto found = std::ranges::lower_bound(
-      members, name, {}, [](const MemberFiles& one) -> std::string_view { return one.member.name; });
+      members, name, {}, [](const MemberFiles& holder) -> std::string_view { return holder.member.name; });
   return found != members.end() && found->member.name == name ? &*found : nullptr;
 }
 
 const MemberFiles& View::self() const {
-  return *std::ranges::find_if(members, [](const MemberFiles& one) { return one.member.is_self; });
+  return *std::ranges::find_if(members, [](const MemberFiles& holder) { return holder.member.is_self; });
 }
 
 std::vector<Announced> read_announced(const Reader& read, std::string_view prefix) {
@@ -162,10 +162,10 @@ View read_view(const Reader& read, const std::vector<Member>& members, Now now) 
   View view{read_announced(read), {}, now.wall};
   const auto states = answer_in<ReadStates>(read(ReadStates{keys_of_view()}));
   for (const Member& member : members) {
-    MemberFiles& one = view.members.emplace_back(MemberFiles{member, member.zone, std::nullopt, ""});
+    MemberFiles& holder = view.members.emplace_back(MemberFiles{member, member.zone, std::nullopt, ""});
     const auto state = std::ranges::lower_bound(states, member.name, {}, &NodeState::member);
-    if (state != states.end() && state->member == member.name) take_values(one, *state);
-    one.is_unheard = !one.held && now.steady - member.status_since < kUnheardMax;
+    if (state != states.end() && state->member == member.name) take_values(holder, *state);
+    holder.is_unheard = !holder.held && now.steady - member.status_since < kUnheardMax;
   }
   return view;
 }
@@ -184,14 +184,15 @@ std::vector<Peer> peers_for(const View& view, const Contents& contents) {
     }
   }
   std::vector<Peer> peers;
-  for (const MemberFiles& one : view.members) {
-    const Member& member = one.member;
-    if (member.is_self || !one.is_up() || !one.held || member.unreachable_since) continue;
-    const bool holds = has_whole(one, id);
+  for (const MemberFiles& holder : view.members) {
+    const Member& member = holder.member;
+    if (member.is_self || !holder.is_up() || !holder.held || member.unreachable_since) continue;
+    const bool holds = has_whole(holder, id);
     const bool takes_part = std::ranges::any_of(records, [&](const Record* record) {
       return record->origin == member.name || is_wanted(*record, member.tags);
     });
-    if (holds || (takes_part && coming_line(one, id).stuck == 0)) peers.push_back({member.name, one.zone, holds});
+    if (holds || (takes_part && coming_line(holder, id).stuck == 0))
+      peers.push_back({member.name, holder.zone, holds});
   }
   return peers;
 }
@@ -199,8 +200,8 @@ std::vector<Peer> peers_for(const View& view, const Contents& contents) {
 std::uint32_t count_holders(const View& view, const Contents& contents, const OwnProgress& own) {
   const std::string id = short_id(contents);
   const bool is_here = own.contains(contents) && own.at(contents).state == FileInfo::State::held;
-  return static_cast<std::uint32_t>(std::ranges::count_if(view.members, [&](const MemberFiles& one) {
-    return one.member.is_self ? is_here : one.is_up() && has_whole(one, id);
+  return static_cast<std::uint32_t>(std::ranges::count_if(view.members, [&](const MemberFiles& holder) {
+    return holder.member.is_self ? is_here : holder.is_up() && has_whole(holder, id);
   }));
 }
 
@@ -221,7 +222,7 @@ FileInfo info_of(const Announced& file, const OwnProgress& own, const Tags& own_
           progress.state,
           progress.bytes_here,
           progress.bytes_sent,
-          trouble_of(progress.quiet_s, progress.trouble)};
+          describe_delay(progress.quiet_s, progress.error)};
 }
 
 Error no_such_file(std::string_view name) {
@@ -234,24 +235,24 @@ Result<FileStatus> status_of(const View& view, std::string_view name, const OwnP
   FileStatus status;
   status.file = info_of(*file, own, view.self().member.tags);
   const std::string id = short_id(file->record.contents), receipt = receipt_of(*file);
-  for (const MemberFiles& one : view.members) {
-    const Member& member = one.member;
+  for (const MemberFiles& holder : view.members) {
+    const Member& member = holder.member;
     if (!is_wanted(file->record, member.tags)) continue;
     if (member.status == Status::failed) ++status.failed;
-    if (!one.is_up()) continue;
-    if (!one.held && !one.is_unheard) {
+    if (!holder.is_up()) continue;
+    if (!holder.held && !holder.is_unheard) {
       ++status.others;
       continue;
     }
     ++status.members;
-    const bool has_reported = has_whole(one, has_whole(one, kReceiptsMark) ? receipt : id);
+    const bool has_reported = has_whole(holder, has_whole(holder, kReceiptsMark) ? receipt : id);
     if (member.is_self ? status.file.state == FileInfo::State::held : has_reported) {
       ++status.held;
     } else if (member.is_self) {
       const Progress progress{status.file.state, status.file.bytes_here};
       status.lacking.push_back({member.name, percent_of(progress, file->record.contents), status.file.trouble});
     } else {
-      status.lacking.push_back(lacking_of(one, id, view.at - status.file.put_at));
+      status.lacking.push_back(lacking_of(holder, id, view.at - status.file.put_at));
     }
   }
   return status;

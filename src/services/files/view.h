@@ -36,7 +36,7 @@ struct Progress {
   std::uint64_t bytes_here = 0;
   std::uint64_t bytes_sent = 0;
   std::uint32_t quiet_s = 0;  // for how long nothing has come; 0: not long
-  std::string trouble{};
+  std::string error{};
 };
 using OwnProgress = std::map<Contents, Progress>;
 // The values of kHeldKey and kComingKey. Readers count on the quiet seconds by themselves, so a text without them

@@ -12,11 +12,11 @@ class FileView : public testing::Test {
     add("n1", held_).member.is_self = true;
   }
   MemberFiles& add(const std::string& name, const Progress& progress) {
-    MemberFiles& one = view_.members.emplace_back();
-    one.member.name = name;
-    one.held = held_text({{contents_, progress}});
-    one.coming = coming_text({{contents_, progress}}, true);
-    return one;
+    MemberFiles& holder = view_.members.emplace_back();
+    holder.member.name = name;
+    holder.held = held_text({{contents_, progress}});
+    holder.coming = coming_text({{contents_, progress}}, true);
+    return holder;
   }
   std::string line() const { return status_of(view_, "app", {{contents_, held_}})->line(); }
 

@@ -56,9 +56,10 @@ void Admitting::redeem(Context& context, StreamId stream, ByteView request) {
   const auto redemption = wire::decode_identity<wire::Redemption>(plain);
   const auto newcomer = redemption ? trust::read_application(keys_.crypto, redemption->application) : std::nullopt;
   if (!newcomer || newcomer->keys.exchange != peer)
-    return send_answer(context, stream,
-                       wire::NewcomerAnswer{.cause = "the member at the invitation's address has not made it",
-                                            .cure = kInviteAgain});
+    return send_answer(
+        context, stream,
+        wire::NewcomerAnswer{.cause = "the member at the invitation's address has not issued this invitation",
+                             .cure = kInviteAgain});
 
   const auto answer = [this, box, stream, asked = to_bytes(request)](Context& then,
                                                                      const std::optional<Error>& error) {
@@ -87,14 +88,14 @@ const trust::Entry* Admitting::proven_invitation(const wire::Redemption& redempt
              : nullptr;
 }
 
-std::optional<Error> Admitting::admit(Context& context, const wire::Application& newcomer,
+std::optional<Error> Admitting::admit(Context& context, const wire::CertificateRequest& newcomer,
                                       const wire::Redemption& redemption) {
   const trust::Records& records = keys_.records;
   const trust::Entry* entry = proven_invitation(redemption);
   if (entry == nullptr) return Error{Errc::refused, "the admitter does not know this invitation", kInviteAgain};
   const wire::Record& invitation = entry->record;
   const wire::KeyId id = wire::key_id(invitation.subject.signing);
-  if (fault_as_admitter(keys_))
+  if (validate_admitter(keys_))
     return Error{Errc::refused, "the admitter of this invitation is revoked", kInviteAgain};
   if (!redemption.root.empty() && !same_bytes(redemption.root, records.root()))
     return Error{Errc::refused, newcomer.name + " has the identity of another cluster",
@@ -125,7 +126,7 @@ std::optional<Error> Admitting::admit(Context& context, const wire::Application&
   return certify(context, newcomer, invitation, redemption.is_ephemeral);
 }
 
-std::optional<Error> Admitting::certify(Context& context, const wire::Application& newcomer,
+std::optional<Error> Admitting::certify(Context& context, const wire::CertificateRequest& newcomer,
                                         const wire::Record& invitation, bool is_ephemeral) {
   const trust::Records& records = keys_.records;
   const auto replaced = records.keys_of(newcomer.name);

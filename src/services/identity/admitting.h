@@ -21,10 +21,10 @@ class Admitting {
   // Null: it is unknown, or the newcomer has not shown that it has the secret.
   const trust::Entry* proven_invitation(const wire::Redemption& redemption) const;
   // Errors: outdated (it needs other keys), refused, and those of the name.
-  std::optional<Error> admit(Context& context, const wire::Application& newcomer,
+  std::optional<Error> admit(Context& context, const wire::CertificateRequest& newcomer,
                              const wire::Redemption& redemption);
-  std::optional<Error> certify(Context& context, const wire::Application& newcomer, const wire::Record& invitation,
-                               bool is_ephemeral);
+  std::optional<Error> certify(Context& context, const wire::CertificateRequest& newcomer,
+                               const wire::Record& invitation, bool is_ephemeral);
 
   trust::Keys& keys_;
   const Invitations& invitations_;

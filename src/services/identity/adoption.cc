@@ -14,7 +14,7 @@ constexpr std::size_t kVisitsMax = 32;
 }  // namespace
 
 void Adoption::on_command(Context& context, CommandId id, Round round) {
-  if (auto fault = fault_as_admitter(keys_)) return refuse(context, id, *std::move(fault));
+  if (auto error = validate_admitter(keys_)) return refuse(context, id, *std::move(error));
   if (const auto* entry = keys_.records.requirement()) {
     if (round == Round::require)
       return saving_.save_and_end<RequireIdentities>(context, id, {.id = wire::id_text(wire::key_id(entry->hash))});
@@ -30,7 +30,7 @@ void Adoption::on_command(Context& context, CommandId id, Round round) {
                   {Errc::wrong_state, "this cluster is not fully encrypted, so anybody could be adopted",
                    "give it a shared key first (docs/operating.md)"});
   command_ = id;
-  faults_.clear();
+  errors_.clear();
   begin_round(context, round);
 }
 
@@ -39,7 +39,7 @@ void Adoption::begin_round(Context& context, Round round) {
   const auto& members = context.members;
   for (const MemberId id : members.order()) {
     std::string name(members.name(id));
-    if (!members.is_self(id) && table::is_up(members.row(id).verdict) && !faults_.contains(name))
+    if (!members.is_self(id) && table::is_up(members.row(id).verdict) && !errors_.contains(name))
       waiting_.emplace_back(std::move(name), members.address(id));
   }
   visit_next(context);
@@ -60,8 +60,8 @@ void Adoption::on_visit(Context& context, StreamId stream, const wire::AdoptionV
     return send_answer(context, stream, wire::AdoptionAnswer{.refusal = "it requires identities already"});
   if (keys_.own_id() == 0) keys_.make_own();
   keys_.set_root(visit.root);
-  const auto answer = [this, stream](Context& then, const std::optional<Error>& fault) {
-    if (fault) return send_answer(then, stream, wire::AdoptionAnswer{.refusal = fault->cause});
+  const auto answer = [this, stream](Context& then, const std::optional<Error>& error) {
+    if (error) return send_answer(then, stream, wire::AdoptionAnswer{.refusal = error->cause});
     send_answer(then, stream, wire::AdoptionAnswer{keys_.application(then.config.name)});
   };
   if (!spreading_.take(context, 0, visit.records, [this, answer](Context& then) { saving_.save(then, answer); }))
@@ -87,7 +87,7 @@ std::string Adoption::adopt(const std::string& member, const wire::AdoptionAnswe
 bool Adoption::on_answer(Context& context, StreamId stream, const wire::AdoptionAnswer& answer) {
   const auto visit = visits_.extract(stream);
   if (visit.empty()) return false;
-  if (std::string fault = adopt(visit.mapped(), answer); !fault.empty()) faults_[visit.mapped()] = std::move(fault);
+  if (std::string error = adopt(visit.mapped(), answer); !error.empty()) errors_[visit.mapped()] = std::move(error);
   visit_next(context);
   return true;
 }
@@ -95,9 +95,12 @@ bool Adoption::on_answer(Context& context, StreamId stream, const wire::Adoption
 void Adoption::on_stream_end(Context& context, StreamId stream, const std::string& why) {
   const auto visit = visits_.extract(stream);
   if (visit.empty()) return;
-  const bool is_unable = why.find("closed the stream") != std::string::npos;
-  faults_[visit.mapped()] = is_unable ? "it has no data directory, or is an older version or Serf" : why;
+  errors_[visit.mapped()] = why;
   visit_next(context);
+}
+
+void Adoption::on_declined(Context& context, StreamId stream) {
+  on_stream_end(context, stream, "it has no data directory, or is an older version or Serf");
 }
 
 void Adoption::finish(Context& context) {
@@ -106,10 +109,10 @@ void Adoption::finish(Context& context) {
     const std::string name(context.members.name(member));
     const Status status = table::status_of(context.members.row(member));
     if (status != Status::left && keys_.records.keys_of(name).empty())
-      faults_.emplace(name, status == Status::failed ? "it has failed" : "it is not adopted yet");
+      errors_.emplace(name, status == Status::failed ? "it has failed" : "it is not adopted yet");
   }
   std::vector<std::string> missing;
-  for (const auto& [name, fault] : faults_) missing.push_back(name + " (" + fault + ")");
+  for (const auto& [name, error] : errors_) missing.push_back(name + " (" + error + ")");
   if (round_ == Round::deliver) return saving_.save_and_end<AdoptMembers>(context, id, {missing});
   if (!missing.empty())
     return refuse(

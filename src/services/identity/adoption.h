@@ -21,6 +21,7 @@ class Adoption {
   void on_visit(Context& context, StreamId stream, const wire::AdoptionVisit& visit);
   bool on_answer(Context& context, StreamId stream, const wire::AdoptionAnswer& answer);
   void on_stream_end(Context& context, StreamId stream, const std::string& why);
+  void on_declined(Context& context, StreamId stream);
 
  private:
   void begin_round(Context& context, Round round);
@@ -36,7 +37,7 @@ class Adoption {
   Round round_ = Round::collect;
   std::vector<std::pair<std::string, Address>> waiting_;
   std::map<StreamId, std::string> visits_;
-  std::map<std::string, std::string> faults_;  // by member
+  std::map<std::string, std::string> errors_;  // by member
 };
 
 }  // namespace hearsay::services::identity

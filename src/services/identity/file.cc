@@ -54,12 +54,21 @@ void write_later_records(base::ByteWriter& out, const trust::Records& records) {
 }
 
 void write_offers(base::ByteWriter& out, const std::vector<Offer>& offers) {
-  if (offers.empty()) return;
   out.u32(static_cast<std::uint32_t>(offers.size()));
   for (const Offer& offer : offers) {
     out.u64(offer.subject);
     out.u64(offer.nonce);
   }
+}
+
+void write_departed(base::ByteWriter& out, const trust::Keys& keys) {
+  if (keys.departed.empty()) return;
+  out.u32(static_cast<std::uint32_t>(keys.departed.size()));
+  for (const wire::KeyId key : keys.departed) out.u64(key);
+}
+
+void read_departed(wire::CheckedReader& in, trust::Keys& keys) {
+  for (std::uint32_t left = in.u32(); left > 0 && in.good(); --left) keys.departed.insert(in.u64());
 }
 
 OldInvitation read_old_invitation(wire::CheckedReader& in) {
@@ -100,7 +109,8 @@ Bytes write_file(const trust::Keys& keys, const std::vector<Offer>& offers) {
   write_old_records(out, keys.records);
   write_old_invitations(out, keys);
   write_later_records(out, keys.records);
-  write_offers(out, offers);
+  if (!offers.empty() || !keys.departed.empty()) write_offers(out, offers);
+  write_departed(out, keys);
   out.raw(keys.crypto.hash(file));
   return file;
 }
@@ -129,6 +139,7 @@ Result<FileExtras> read_file(ByteView file, trust::Keys& keys) {
     records = merge_later_records(in, records);
   }
   if (in.good() && in.left() > 0) extras.offers = read_offers(in);
+  if (in.good() && in.left() > 0) read_departed(in, keys);
   if (!in.good()) return damaged;
   if (!keys.records.load(records)) return too_new;
   keys.records.clear_changes();

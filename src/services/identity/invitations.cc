@@ -131,7 +131,7 @@ std::optional<Error> Invitations::error_of_name(const Context& context, const st
 
 std::optional<Error> Invitations::error_of(const Context& context, const Invite& invite) const {
   const auto wrong = [](const char* cause, const char* cure) { return Error{Errc::invalid_argument, cause, cure}; };
-  if (auto error = fault_as_admitter(keys_)) return error;
+  if (auto error = validate_admitter(keys_)) return error;
   if (!keys_.is_required())
     return Error{Errc::wrong_state, "this cluster still uses its shared key",
                  "run `hearsay identity adopt` and `hearsay identity require` first"};

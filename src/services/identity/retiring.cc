@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/listed.h"
 #include "membership/component/stopped.h"
 #include "membership/trust/changes.h"
 #include "services/identity/invitations.h"
@@ -46,11 +47,9 @@ std::optional<Retiring::Candidate> Retiring::candidate_of(const Context& context
                                                           const trust::Holder& holder) const {
   if (holder.appointment) return std::nullopt;  // the records of an admitter need its certificate
   Candidate candidate{.sequence = holder.best->sequence, .subject = key};
-  bool is_ephemeral = false;
   for (const trust::Entry* entry : holder.certificates) {
     if (trust::can_be_retired(entry->record) && !can_retire_records_of(entry->record.issuer)) return std::nullopt;
     candidate.bytes += entry->bytes.size();
-    is_ephemeral = is_ephemeral || entry->record.is_ephemeral;
   }
   if (!holder.is_valid()) {
     // The latest revocations stay the longest, so that operators can see them.
@@ -61,7 +60,7 @@ std::optional<Retiring::Candidate> Retiring::candidate_of(const Context& context
   const auto absence = absences_.of(context, holder.certificate.name);
   if (!absence) return std::nullopt;
   const bool has_left = absence->cause == Absences::Absence::Cause::left;
-  if (!is_ephemeral || (!has_left && context.now.steady - absence->since < kEphemeralAwaited)) {
+  if (!holder.is_ephemeral() || (!has_left && context.now.steady - absence->since < kEphemeralAwaited)) {
     candidate.state = Candidate::State::may_return;
     candidate.gone_since = absence->since;
   }
@@ -83,14 +82,48 @@ bool Retiring::review_limited_members(const Context& context) {
   const trust::Records& records = keys_.records;
   bool has_any = false;
   std::vector<wire::KeyId> away;
+  missing_holders_.clear();
+  all_missing_since_ = {};
   for (const wire::KeyId key : records.limited()) {
     const wire::Record* member = records.certificate(key);
     if (member == nullptr || trust::allows_all_keys(member->role)) continue;
     has_any = true;
-    if (is_away(context, member->name)) away.push_back(key);
+    const auto absence = absences_.of(context, member->name);
+    if (is_away(context, member->name)) {
+      away.push_back(key);
+    } else if (absence && !keys_.departed.contains(key) && !records.holder(key)->is_ephemeral()) {
+      missing_holders_.insert(key);
+      all_missing_since_ = std::max(all_missing_since_, absence->since);
+    }
   }
   last_writes_.begin_review(context.now.steady, away);
+  away.insert(away.end(), missing_holders_.begin(), missing_holders_.end());
+  writes_of_missing_.begin_review(context.now.steady, away);
   return has_any;
+}
+
+// A missing holder must not hold up the jobs that come later. A writer that has left in this node's sight, and
+// after the holder went missing, has handed its writes to the members that are here.
+bool Retiring::have_writes_arrived(const Context& context, wire::KeyId key, const trust::Holder& writer) {
+  // Both must be asked in each review.
+  const bool from_those_away = last_writes_.have_arrived(key);
+  const bool from_all = writes_of_missing_.have_arrived(key);
+  const auto absence = absences_.of(context, writer.certificate.name);
+  const bool has_left_later = writer.is_valid() && absence && absence->cause == Absences::Absence::Cause::left &&
+                              absence->since > all_missing_since_;
+  return !missing_holders_.empty() && has_left_later ? from_those_away : from_all;
+}
+
+void Retiring::warn_of_missing_holders(Context& context, std::size_t waiting) {
+  if (missing_holders_.empty()) has_warned_ = false;
+  if (missing_holders_.empty() || waiting <= context.config.limits.past_identities_max || has_warned_) return;
+  has_warned_ = true;
+  std::vector<std::string> names;
+  for (const wire::KeyId key : missing_holders_) names.push_back(keys_.records.certificate(key)->name);
+  context.out.notify(
+      {context.now, Warning{"the identities of " + std::to_string(waiting) +
+                            " former members are kept, because their last writes may be on missing members (" +
+                            base::listed(names) + "); use `hearsay revoke` for those that are gone for good"}});
 }
 
 std::vector<Retiring::Candidate> Retiring::candidates(const Context& context, const std::set<wire::KeyId>& needed) {
@@ -101,8 +134,9 @@ std::vector<Retiring::Candidate> Retiring::candidates(const Context& context, co
     auto candidate = needed.contains(key) ? std::nullopt : candidate_of(context, key, holder);
     if (!candidate) continue;
     if (candidate->state == Candidate::State::past && needs_signatures && may_have_written(holder) &&
-        !last_writes_.have_arrived(key))
+        !have_writes_arrived(context, key, holder))
       candidate->state = Candidate::State::writes_may_come;
+    if (missing_holders_.contains(key)) candidate->state = Candidate::State::missing_holder;
     all.push_back(*candidate);
   }
   for (const wire::KeyId id : records.invitations()) {
@@ -119,12 +153,13 @@ std::vector<Retiring::Candidate> Retiring::candidates(const Context& context, co
 void Retiring::review(Context& context, const std::set<wire::KeyId>& needed, bool has_all_entries) {
   // The time in which this node has received nothing does not count.
   const bool was_paused = context.now.steady - due_ > kRetiringPause;
-  if (was_paused || !has_all_entries) last_writes_ = {};
+  if (was_paused || !has_all_entries) last_writes_ = writes_of_missing_ = {};
   const std::vector<Candidate> all = candidates(context, needed);
   const auto number_of = [&](Candidate::State state) {
     return static_cast<std::size_t>(std::ranges::count(all, state, &Candidate::state));
   };
   due_ = number_of(Candidate::State::writes_may_come) > 0 ? context.after(kWaitingPause) : kNever;
+  warn_of_missing_holders(context, number_of(Candidate::State::writes_may_come));
   const std::size_t past = number_of(Candidate::State::past);
   // Many at once, because each retirement lists all that remain.
   const std::size_t most = context.config.limits.past_identities_max;

@@ -29,7 +29,9 @@ class Retiring {
  private:
   struct Candidate {
     // All but the first are retired only when the records need the room.
-    enum class State : std::uint8_t { past, writes_may_come, may_return };
+    // A missing holder goes before the writers that wait for it, so no member is left with a write that it cannot
+    // prove.
+    enum class State : std::uint8_t { past, missing_holder, writes_may_come, may_return };
     State state = State::past;
     Time gone_since{};
     std::uint64_t sequence = 0;
@@ -42,6 +44,8 @@ class Retiring {
   bool is_away(const Context& context, const std::string& name) const;
   // Returns false if all members are believed without signatures, so that no write needs one.
   bool review_limited_members(const Context& context);
+  bool have_writes_arrived(const Context& context, wire::KeyId key, const trust::Holder& writer);
+  void warn_of_missing_holders(Context& context, std::size_t waiting);
   // Those that go first come first.
   std::vector<Candidate> candidates(const Context& context, const std::set<wire::KeyId>& needed);
 
@@ -49,7 +53,12 @@ class Retiring {
   const Absences& absences_;
   Spreading& spreading_;
   base::Rng rng_;
-  LastWrites last_writes_;
+  // The permanent members with limited roles that are gone without a leave, and for longer than is_away() waits.
+  std::set<wire::KeyId> missing_holders_;
+  Time all_missing_since_{};
+  LastWrites last_writes_;        // from the members that are away
+  LastWrites writes_of_missing_;  // from the missing holders, too
+  bool has_warned_ = false;
   Time due_ = kNever;
 };
 

@@ -12,16 +12,16 @@ void Saving::on_time(Context& context) {
   context.out.notify({context.now, SaveIdentity{}});
 }
 
-void Saving::on_saved(Context& context, const std::string& fault) {
+void Saving::on_saved(Context& context, const std::string& disk_error) {
   is_writing_ = false;
   std::optional<Error> error;
-  if (!fault.empty()) {
-    error =
-        Error{Errc::io, context.config.name + " cannot save its identities: " + fault, "it tries again every 2 s"};
+  if (!disk_error.empty()) {
+    error = Error{Errc::io, context.config.name + " cannot save its identities: " + disk_error,
+                  "it tries again every 2 s"};
     due_ = std::min(due_, context.after(std::chrono::seconds(2)));
-    if (fault != fault_) context.out.notify({context.now, Warning{hearsay::describe(*error)}});
+    if (disk_error != error_) context.out.notify({context.now, Warning{hearsay::describe(*error)}});
   }
-  fault_ = fault;
+  error_ = disk_error;
   for (const Then& then : std::exchange(written_, {})) then(context, error);
 }
 

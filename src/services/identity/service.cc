@@ -45,6 +45,18 @@ std::set<wire::KeyId> needed_keys(const ServiceRegistry& registry, const trust::
   return keys;
 }
 
+// Keeps Keys::departed. True: it has changed.
+bool update_departed(const Context& context, const component::Outcome& outcome, trust::Keys& keys) {
+  if (!outcome.accepted() || !context.members.contains(outcome.member) || context.members.is_self(outcome.member))
+    return false;
+  if (outcome.after == Status::alive)
+    return !keys.departed.empty() && keys.departed.erase(context.key_of(outcome.member)) > 0;
+  if (outcome.after != Status::left) return false;
+  const wire::KeyId key = context.key_of(outcome.member);
+  const trust::Holder* holder = keys.records.holder(key);
+  return holder != nullptr && holder->is_valid() && !holder->is_ephemeral() && keys.departed.insert(key).second;
+}
+
 }  // namespace
 
 Error IdentityService::unable(const Config& config) {
@@ -54,16 +66,16 @@ Error IdentityService::unable(const Config& config) {
           "start it with --data-dir (the setting data_dir)"};
 }
 
-std::optional<Error> fault_at_start(const Config& config, const Resources& resources) {
+std::optional<Error> validate_start(const Config& config, const Resources& resources) {
   if (config.invitation.empty() && !resources.saved_identity) return std::nullopt;
-  const auto invalid = [](const Error& fault) { return Error{Errc::invalid_config, fault.cause, fault.cure}; };
+  const auto invalid = [](const Error& error) { return Error{Errc::invalid_config, error.cause, error.cure}; };
   if (!can_have_identity(config, resources)) return invalid(IdentityService::unable(config));
   trust::Keys keys(*resources.identity, *resources.aead, *resources.nonces);
   if (resources.saved_identity) {
     if (const auto read = read_file(*resources.saved_identity, keys); !read) return read.error();
   }
   if (!config.invitation.empty() && !keys.is_required()) {
-    if (const auto fault = fault_of_invitation(config.invitation)) return invalid(*fault);
+    if (const auto error = fault_of_invitation(config.invitation)) return invalid(*error);
   }
   const wire::Record* own = keys.own_certificate();
   if (own == nullptr || own->name == config.name) return std::nullopt;
@@ -260,6 +272,7 @@ void IdentityService::on_resolved(Context& context, CallId call, const Resolved&
 void IdentityService::on_outcome(Context& context, const component::Outcome& outcome) {
   if (!parts_ || !parts_->keys.is_required()) return;
   parts_->absences.on_outcome(context, outcome);
+  if (update_departed(context, outcome, parts_->keys)) parts_->saving.save(context);
   if (outcome.accepted() && !context.members.contains(outcome.member)) parts_->retiring.plan_review(context);
 }
 
@@ -269,6 +282,11 @@ void IdentityService::on_stream_end(Context& context, StreamId stream, const std
   parts_->adoption.on_stream_end(context, stream, why);
   parts_->offers.on_stream_end(context, stream);
   parts_->narrowing.on_stream_end(stream);
+}
+
+void IdentityService::on_declined(Context& context, StreamId stream, const std::string& why) {
+  parts_->adoption.on_declined(context, stream);
+  on_stream_end(context, stream, why);  // the stream may belong to another part
 }
 
 void IdentityService::on_identities_changed(Context& context) {

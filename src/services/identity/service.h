@@ -17,7 +17,7 @@
 namespace hearsay::services::identity {
 
 // Why a node cannot start with this saved identity or invitation.
-std::optional<Error> fault_at_start(const Config& config, const Resources& resources);
+std::optional<Error> validate_start(const Config& config, const Resources& resources);
 
 // The engine's report that a packet had a digest which this node has never had.
 struct UnknownDigest {
@@ -32,7 +32,7 @@ struct StartIdentities {
 class IdentityService final : public Service {
  public:
   IdentityService(const Config& config, base::Rng rng) : self_(config.name), rng_(rng) {}
-  // Null: this node cannot have an identity. REQUIRES: no fault_at_start.
+  // Null: this node cannot have an identity. REQUIRES: no validate_start.
   trust::Keys* open(const Config& config, const Resources& resources);
 
   template <class Command>
@@ -52,6 +52,7 @@ class IdentityService final : public Service {
                                       std::string_view name, ByteView payload) override;
   bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) override;
   void on_stream_end(Context& context, StreamId stream, const std::string& why) override;
+  void on_declined(Context& context, StreamId stream, const std::string& why) override;
   void on_resolved(Context& context, CallId call, const Resolved& resolved) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
   void on_identities_changed(Context& context) override;

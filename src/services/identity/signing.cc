@@ -42,14 +42,14 @@ Result<Signed> sign_as_owner(Records& records, wire::Record record, const OwnerS
 }
 
 Result<Signed> sign_record(trust::Keys& keys, Result<wire::Record> record, const OwnerSignature& owner) {
-  if (keys.records.root().empty()) return Failure(*fault_as_admitter(keys));
+  if (keys.records.root().empty()) return Failure(*validate_admitter(keys));
   if (!record) return Failure(record.error());
   if (!owner.key.empty() && keys.own_certificate() != nullptr)
     return sign_as_owner(keys.records, *std::move(record), owner);
-  if (auto fault = fault_as_admitter(keys))
+  if (auto error = validate_admitter(keys))
     return fail(
-        fault->code, fault->cause,
-        (keys.own_certificate() != nullptr ? "give an owner's key with --key FILE, or " : "") + fault->cure);
+        error->code, error->cause,
+        (keys.own_certificate() != nullptr ? "give an owner's key with --key FILE, or " : "") + error->cure);
   const auto entry = issue(keys, *std::move(record));
   if (!entry) return Failure(entry.error());
   return Signed{*entry};
@@ -74,7 +74,7 @@ const trust::Entry* earlier_ending(const Records& records, const wire::Record& e
 
 }  // namespace
 
-std::optional<Error> fault_as_admitter(const trust::Keys& keys) {
+std::optional<Error> validate_admitter(const trust::Keys& keys) {
   if (keys.records.root().empty())
     return Error{Errc::wrong_state, "this member has no identity",
                  "begin with `hearsay identity init`, or use the member where that was done"};
@@ -93,7 +93,7 @@ std::optional<Error> fault_as_admitter(const trust::Keys& keys) {
 
 Result<const trust::Entry*> issue(trust::Keys& keys, wire::Record record) {
   const auto entry = keys.issue(std::move(record));
-  if (!entry) return Failure(fault_as_admitter(keys).value_or(error_of(entry.error())));
+  if (!entry) return Failure(validate_admitter(keys).value_or(error_of(entry.error())));
   return *entry;
 }
 

@@ -7,7 +7,7 @@
 namespace hearsay::services::identity {
 
 // Why this member cannot sign records; none: it can.
-std::optional<Error> fault_as_admitter(const trust::Keys& keys);
+std::optional<Error> validate_admitter(const trust::Keys& keys);
 // Signs the record as an admitter, and adds it.
 Result<const trust::Entry*> issue(trust::Keys& keys, wire::Record record);
 

@@ -58,8 +58,8 @@ void Piece::add(std::string_view key) {
   const Entry& entry = first->second;
   if (entry.together && !writes_.insert({entry.time, entry.writer}).second) return;
   if (!entry.proof.empty()) ++proofs_;
-  for (const std::string_view one : store_.together_with(first->first, entry)) {
-    const auto place = store_.entries().find(one);
+  for (const std::string_view companion : store_.together_with(first->first, entry)) {
+    const auto place = store_.entries().find(companion);
     out_.push_back(store_.record_of(place->first, place->second));
     bytes_ += encoded_bytes(out_.back()) + out_.back().proof.size();
   }

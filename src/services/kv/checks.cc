@@ -4,7 +4,7 @@
 #include <set>
 
 #include "hearsay/kv_signed.h"
-#include "services/kv/clock_faults.h"
+#include "services/kv/clock_warnings.h"
 
 namespace hearsay::services::kv {
 
@@ -12,8 +12,8 @@ namespace {
 
 constexpr Duration kTtlMin = std::chrono::seconds(1);
 
-std::optional<Error> fault_of(const KvChange& change) {
-  if (auto fault = fault_of_kv_key(change.key)) return fault;
+std::optional<Error> validate_change(const KvChange& change) {
+  if (auto error = fault_of_kv_key(change.key)) return error;
   if (change.value && change.value->size() > kKvValueBytesMax) {
     return Error{Errc::too_large,
                  "the value of " + change.key + " is " + std::to_string(change.value->size()) + " bytes long",
@@ -27,7 +27,7 @@ std::optional<Error> fault_of(const KvChange& change) {
   return std::nullopt;
 }
 
-std::optional<Error> fault_of_right(const Store& store, const std::string& self, const KvChange& change) {
+std::optional<Error> validate_permission(const Store& store, const std::string& self, const KvChange& change) {
   if (!store.is_guarded(change.key)) return std::nullopt;
   const wire::KvRecord record{.key = change.key,
                               .value = change.value ? std::string_view(*change.value) : std::string_view(),
@@ -46,7 +46,7 @@ std::optional<Error> fault_of_right(const Store& store, const std::string& self,
   return std::nullopt;
 }
 
-std::optional<Error> fault_of_siblings(const Store& store, const KvChange& change) {
+std::optional<Error> validate_siblings(const Store& store, const KvChange& change) {
   if (!store.keeps_siblings(change.key)) {
     if (!change.replaces) return std::nullopt;
     return Error{Errc::invalid_argument, change.key + " keeps its latest value only, whatever that replaces",
@@ -68,12 +68,12 @@ std::optional<Error> fault_of_siblings(const Store& store, const KvChange& chang
 
 }  // namespace
 
-std::optional<Error> fault_of(const std::vector<KvChange>& changes, std::uint64_t now_ms) {
+std::optional<Error> validate_changes(const std::vector<KvChange>& changes, std::uint64_t now_ms) {
   if (changes.empty()) return Error{Errc::invalid_argument, "there is nothing to write", "name at least one key"};
   std::size_t bytes = 0;
   std::set<std::string_view> keys;
   for (const KvChange& change : changes) {
-    if (auto fault = fault_of(change)) return fault;
+    if (auto error = validate_change(change)) return error;
     if (!keys.insert(change.key).second)
       return Error{Errc::invalid_argument, change.key + " is written twice at once", "name each key once"};
     bytes += change.key.size() + change.value.value_or("").size();
@@ -109,14 +109,31 @@ std::vector<std::string> replaced_by(const Store& store, const KvChange& change)
   return replaced;
 }
 
-std::optional<Error> fault_now(const Store& store, const std::string& self, const std::vector<KvChange>& changes) {
+namespace {
+
+// Each sibling that a write replaces is an entry of that write. A single key cannot be split, so it is let through.
+std::optional<Error> validate_replaced_count(const Store& store, const std::vector<KvChange>& changes) {
+  if (changes.size() < 2) return std::nullopt;
+  std::size_t count = 0;
+  for (const KvChange& change : changes) count += replaced_by(store, change).size();
+  if (count <= kKvChangesMax) return std::nullopt;
+  return Error{Errc::too_large,
+               "it replaces " + std::to_string(count) + " siblings, and one write can replace " +
+                   std::to_string(kKvChangesMax),
+               "change fewer keys at a time"};
+}
+
+}  // namespace
+
+std::optional<Error> validate_against_store(const Store& store, const std::string& self,
+                                            const std::vector<KvChange>& changes) {
   std::uint64_t bytes = store.bytes();
   bool grows = false;
   for (const KvChange& change : changes) {
     const Store::Seen seen = store.see(change.key);
     const Entry* entry = seen.is_there() ? seen.entry : nullptr;
-    if (auto fault = fault_of_right(store, self, change)) return fault;
-    if (auto fault = fault_of_siblings(store, change)) return fault;
+    if (auto error = validate_permission(store, self, change)) return error;
+    if (auto error = validate_siblings(store, change)) return error;
     if (change.if_version) {
       const std::string held = entry == nullptr ? "" : to_string(store.version_of(*entry));
       if (held != *change.if_version) {
@@ -133,6 +150,7 @@ std::optional<Error> fault_now(const Store& store, const std::string& self, cons
     bytes += change.key.size() + change.value.value_or("").size() + kKvEntryBytes;
     grows = grows || change.value;
   }
+  if (auto error = validate_replaced_count(store, changes)) return error;
   if (grows && bytes > store.bytes_max()) {
     return Error{Errc::too_large,
                  "with it all entries take " + std::to_string(bytes) + " bytes, and " +

@@ -9,10 +9,11 @@
 
 namespace hearsay::services::kv {
 
-// Faults that do not depend on the store. None: the write is possible.
-std::optional<Error> fault_of(const std::vector<KvChange>& changes, std::uint64_t now_ms);
-// Faults with the present entries; `self` is the writer.
-std::optional<Error> fault_now(const Store& store, const std::string& self, const std::vector<KvChange>& changes);
+// Errors that do not depend on the store. None: the write is possible.
+std::optional<Error> validate_changes(const std::vector<KvChange>& changes, std::uint64_t now_ms);
+// Errors with the present entries; `self` is the writer.
+std::optional<Error> validate_against_store(const Store& store, const std::string& self,
+                                            const std::vector<KvChange>& changes);
 
 // Other entries of the same key that this change deletes.
 std::vector<std::string> replaced_by(const Store& store, const KvChange& change);

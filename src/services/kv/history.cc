@@ -35,19 +35,19 @@ bool History::insert(FormerKv former) {
   return true;
 }
 
-void History::forget(All::iterator one) {
-  const auto of_key = by_key_.find(one->what.key);
+void History::forget(All::iterator position) {
+  const auto of_key = by_key_.find(position->what.key);
   of_key->second.erase(of_key->second.begin());  // within a key, too, the oldest goes first
   if (of_key->second.empty()) by_key_.erase(of_key);
-  bytes_ -= bytes_of(one->what);
-  if (one->number <= saved_) forgotten_.push_back(one->number);
-  all_.erase(one);
+  bytes_ -= bytes_of(position->what);
+  if (position->number <= saved_) forgotten_.push_back(position->number);
+  all_.erase(position);
 }
 
 std::vector<KvUpdate> History::of(std::string_view key) const {
   std::vector<KvUpdate> former;
   if (const auto found = by_key_.find(key); found != by_key_.end()) {
-    for (const auto one : found->second) former.push_back(one->what);
+    for (const auto position : found->second) former.push_back(position->what);
   }
   return former;
 }
@@ -63,7 +63,7 @@ std::uint64_t History::latest_ms(std::string_view key) const {
 }
 
 History::All::const_iterator History::first_unsaved() const {
-  return std::find_if(all_.rbegin(), all_.rend(), [&](const auto& one) { return one.number <= saved_; }).base();
+  return std::find_if(all_.rbegin(), all_.rend(), [&](const auto& past) { return past.number <= saved_; }).base();
 }
 
 void History::copy_unsaved(KvToKeep& to) const {
@@ -86,9 +86,9 @@ void History::put_back(const KvToKeep& what) {
 }
 
 void History::restore(const std::vector<FormerKv>& kept) {
-  for (const FormerKv& one : kept) {
-    last_ = saved_ = one.number;
-    if (!insert(one)) forgotten_.push_back(one.number);
+  for (const FormerKv& former : kept) {
+    last_ = saved_ = former.number;
+    if (!insert(former)) forgotten_.push_back(former.number);
   }
 }
 

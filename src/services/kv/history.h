@@ -50,7 +50,7 @@ class History {
   using All = std::list<FormerKv>;
   // False: it is larger than the whole history may be.
   bool insert(FormerKv former);
-  void forget(All::iterator one);
+  void forget(All::iterator position);
   All::const_iterator first_unsaved() const;
 
   std::uint64_t bytes_max_ = 0;

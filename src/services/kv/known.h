@@ -2,7 +2,7 @@
 // after a gap (the exceptions of WinFS, the dots of Riak).
 //
 // If a peer offers an entry that is known here, but not held, the entry was replaced or deleted. It is dead,
-// however long ago that was. So a member that was away for a year cannot bring back deleted entries, although
+// as long as its writer is remembered. So a member that was away cannot bring back deleted entries, although
 // nobody remembers the deletions. A held entry need not be known. But an entry that was held and is gone must be
 // known, unless other entries of its write may be missing (Entry::is_partial).
 //

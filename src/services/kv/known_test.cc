@@ -42,22 +42,22 @@ TEST(KnownWrites, are_those_that_were_told_and_merge_in_any_order) {
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     SCOPED_TRACE(seed);
     ToldWrites writes(seed);
-    Known one, other;
+    Known first, other;
     std::set<std::uint64_t> to_one, to_other;
-    writes.tell(one, to_one);
+    writes.tell(first, to_one);
     writes.tell(other, to_other);
-    writes.compare(one, to_one);
+    writes.compare(first, to_one);
     writes.compare(other, to_other);
-    const std::vector<KnownKv> before = one.all();
-    one.merge(other.all(), UINT64_MAX);
+    const std::vector<KnownKv> before = first.all();
+    first.merge(other.all(), UINT64_MAX);
     other.merge(before, UINT64_MAX);
     to_one.merge(to_other);
-    writes.compare(one, to_one);
+    writes.compare(first, to_one);
     writes.compare(other, to_one);
-    EXPECT_EQ(one.hash(), other.hash());
-    const std::uint64_t hash = one.hash();
-    one.merge(other.all(), UINT64_MAX);
-    EXPECT_EQ(one.hash(), hash);
+    EXPECT_EQ(first.hash(), other.hash());
+    const std::uint64_t hash = first.hash();
+    first.merge(other.all(), UINT64_MAX);
+    EXPECT_EQ(first.hash(), hash);
   }
 }
 

@@ -42,8 +42,8 @@ std::size_t sign_late(const trust::Keys& keys, const wire::Record& own, Store& s
   if (!is_full && !is_writer) return 0;
   for (const std::string_view key : store.together_with(place->first, place->second)) {
     if (!is_full && !trust::allows(own.role, trust::kv_subject(key))) return 0;
-    const auto one = store.entries().find(key);
-    write.push_back(store.record_of(one->first, one->second));
+    const auto stored = store.entries().find(key);
+    write.push_back(store.record_of(stored->first, stored->second));
     bytes += encoded_bytes(write.back());
   }
   // The writer's previous write is not known any more. This time says nothing about other writes.
@@ -81,8 +81,9 @@ bool fill_in_proofs(const Context& context, Store& store, std::span<const wire::
     const auto place = record.proof.empty() ? store.entries().end() : store.entries().find(record.key);
     if (place == store.entries().end() || !has_better_proof(context, record, place->second)) continue;
     const wire::KvRecord held = store.record_of(place->first, place->second);
-    const auto fields = [](const wire::KvRecord& one) {
-      return std::tie(one.time, one.writer, one.life, one.deleted, one.together, one.ends_ms, one.value);
+    const auto fields = [](const wire::KvRecord& compared) {
+      return std::tie(compared.time, compared.writer, compared.life, compared.deleted, compared.together,
+                      compared.ends_ms, compared.value);
     };
     if (fields(held) != fields(record)) continue;
     store.set_proof(record.key, std::string(record.proof));

@@ -52,15 +52,15 @@ TEST_F(KvProofs, each_entry_of_a_write_is_proven_alone) {
 
 TEST_F(KvProofs, no_field_of_an_entry_can_be_changed) {
   sign(5);
-  const std::vector<std::function<void(KvRecord&)>> changes{[](KvRecord& one) { one.key = "other"; },
-                                                            [](KvRecord& one) { one.value = "other"; },
-                                                            [](KvRecord& one) { one.deleted = true; },
-                                                            [](KvRecord& one) { one.together = false; },
-                                                            [](KvRecord& one) { one.ends_ms = 98; },
-                                                            [](KvRecord& one) { one.writer = "n2"; },
-                                                            [](KvRecord& one) { ++one.life; },
-                                                            [](KvRecord& one) { ++one.time; },
-                                                            [&](KvRecord& one) { one.proof = proofs[3]; }};
+  const std::vector<std::function<void(KvRecord&)>> changes{[](KvRecord& record) { record.key = "other"; },
+                                                            [](KvRecord& record) { record.value = "other"; },
+                                                            [](KvRecord& record) { record.deleted = true; },
+                                                            [](KvRecord& record) { record.together = false; },
+                                                            [](KvRecord& record) { record.ends_ms = 98; },
+                                                            [](KvRecord& record) { record.writer = "n2"; },
+                                                            [](KvRecord& record) { ++record.life; },
+                                                            [](KvRecord& record) { ++record.time; },
+                                                            [&](KvRecord& record) { record.proof = proofs[3]; }};
   for (std::size_t i = 0; i < changes.size(); ++i) {
     KvRecord record = write[0];
     changes[i](record);

@@ -141,8 +141,8 @@ void Repair::ask(Context& context, const Store& store) {
                                 message.size() < kMuch ? context.after(kSilenceMax) : kNever);
 }
 
-void Repair::look_at(const Store& store, const Part& part,
-                     const std::array<std::uint64_t, wire::kKvChildren>& theirs) {
+void Repair::look_at_range(const Store& store, const Part& part,
+                           const std::array<std::uint64_t, wire::kKvChildren>& theirs) {
   const auto level = static_cast<std::uint8_t>(part.level + 1);
   for (std::size_t i = 0; i < theirs.size(); ++i) {
     const std::uint64_t first = part.first + i * (HashTree::reach(level) + 1);
@@ -153,12 +153,10 @@ void Repair::look_at(const Store& store, const Part& part,
   }
 }
 
-void Repair::look_at(Context& context, Store& store, const std::string& key, std::vector<std::string>& changed) {
+void Repair::look_at_lacking(Context& context, Store& store, const std::string& key,
+                             std::vector<std::string>& changed) {
   const Entry* entry = store.find(key);
-  const Known::Writer writer = theirs_.find(store.known.name(entry->writer), store.known.life(entry->writer));
-  // A signed entry needs a signed deletion. A peer's claim is not enough.
-  if (theirs_stage_ != Theirs::told || writer == Known::kNobody || !theirs_.has(writer, entry->time) ||
-      store.is_guarded(key) || !may_peer_delete(key)) {
+  if (!counts_as_gone(store, key, *entry)) {
     to_send_.insert(key);
     return;
   }
@@ -172,29 +170,46 @@ void Repair::look_at(Context& context, Store& store, const std::string& key, std
     to_send_.insert(key);
     return;
   }
+  drop_or_doubt(context, store, key, *entry, now, changed);
+}
+
+// A peer that lacks an entry has either never received it, or has seen it go. Its known writes tell which.
+bool Repair::counts_as_gone(const Store& store, const std::string& key, const Entry& entry) const {
+  const Known::Writer writer = theirs_.find(store.known.name(entry.writer), store.known.life(entry.writer));
+  const bool peer_knows_it =
+      theirs_stage_ == Theirs::told && writer != Known::kNobody && theirs_.has(writer, entry.time);
+  // A signed entry needs a signed deletion. A peer's claim is not enough.
+  return peer_knows_it && !store.is_guarded(key) && may_peer_delete(key);
+}
+
+// The peer says that the entry is gone. It is dropped at once if that is certain. Otherwise the doubt is noted, so
+// that the end of this comparison or a later one can decide.
+void Repair::drop_or_doubt(const Context& context, Store& store, const std::string& key, const Entry& entry,
+                           const Doubt& now, std::vector<std::string>& changed) {
   const auto doubt = doubts_.find(key);
-  const bool is_old = doubt != doubts_.end() && doubt->second.is_about(*entry);
+  const bool was_in_doubt = doubt != doubts_.end() && doubt->second.is_about(entry);
   // The member that deleted the entry may already have forgotten the deletion, while our clock is hours behind. An
   // entry that has been in doubt for this long is old enough by any clock.
-  const bool for_long = is_old && now.since - doubt->second.since >= context.config.kv.tombstone_age;
-  const bool may_be_forgotten = store.may_be_forgotten(entry->time, now_ms_);
+  const bool for_long = was_in_doubt && now.since - doubt->second.since >= context.config.kv.tombstone_age;
+  const bool may_be_forgotten = store.may_be_forgotten(entry.time, now_ms_);
   // A member whose known writes may be wrong must not delete an entry that all others hold, so a second one must
   // confirm the deletion. If only two members are up, one is enough.
   const bool is_sure =
-      for_long || (may_be_forgotten && (is_only_witness_ || (is_old && doubt->second.peer != peer_)));
+      for_long || (may_be_forgotten && (is_only_witness_ || (was_in_doubt && doubt->second.peer != peer_)));
   if (is_sure) {
     if (doubt != doubts_.end()) doubts_.erase(doubt);
     return drop(store, key, changed);
   }
+  const bool can_note_doubt = !was_in_doubt && (doubt != doubts_.end() || doubts_.size() < kDoubtsMax);
   // An entry with a time to live may only have expired by a clock that is ahead.
-  if (theirs_is_exact_ && (entry->ends_ms == 0 || may_be_forgotten)) {
+  if (theirs_is_exact_ && (entry.ends_ms == 0 || may_be_forgotten)) {
     gone_[key] = now;
-  } else if (may_be_forgotten && (is_old || (doubt == doubts_.end() && doubts_.size() >= kDoubtsMax))) {
+  } else if (may_be_forgotten && !can_note_doubt) {
     return;
   }
   to_send_.insert(key);  // if the peer remembers the deletion, it answers with that
-  if (is_old) ++again_;
-  if (is_old || (doubt == doubts_.end() && doubts_.size() >= kDoubtsMax)) return;
+  if (was_in_doubt) ++again_;
+  if (!can_note_doubt) return;
   doubts_[key] = now;
   doubts_anew_ = doubts_anew_ || may_be_forgotten;
 }
@@ -248,7 +263,7 @@ void Repair::look_at_wanted(const Store& store, const wire::KvAnswer& answer) {
   }
 }
 
-void Repair::look_at(const Store& store, const wire::KvAnswer& answer) {
+void Repair::look_at_symbols(const Store& store, const wire::KvAnswer& answer) {
   const std::size_t asked = symbols_to_ - symbols_.size();
   if (symbols_.empty()) symbols_of_ = answer.hash;
   symbols_to_ = 0;
@@ -279,15 +294,63 @@ bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& ans
   peer_was_new_ = peer_was_new_ || answer.is_catching_up;
   is_only_witness_ = context.members.up() <= 2 || (context.keys != nullptr && full_writers(context).size() <= 1);
   look_at_known(answer, latest);
+  spare_replaced_entries(answer, bytes);
+  found_.bytes += bytes;
+  const std::size_t before = changed.size();
+  const NotTaken rest = take_all(store, answer.records, now_ms, latest, changed, std::move(sifted.removed));
+  if (fill_in_proofs(context, store, answer.records)) has_got_proofs_ = true;
+  note_refused(context, rest);
+  // Without lists, our entries were sent already, or are in lacking_.
+  if (!lists_.empty()) answer_outranked(store, rest);
+  found_.received += changed.size() - before;
+
+  look_at_ranges(store, answer);
+  look_at_lists(context, store, answer, changed);
+  look_at_wanted(store, answer);
+  if (symbols_to_ != 0) look_at_symbols(store, answer);
+  // The peer may lack an entry because it has a later one, so the wanted entries must have arrived first.
+  if (wanted_.empty()) {
+    for (const std::uint64_t id : std::exchange(lacking_, {})) {
+      if (const HashTree::Item* item = store.tree().find(id); item != nullptr)
+        look_at_lacking(context, store, std::string(*item->key), changed);
+    }
+  }
+  deletions_from_ = {answer.next_deletion.ends_ms, std::string(answer.next_deletion.key)};
+  if (deletions_from_.first == 0) deletions_beyond_.clear();
+
+  while (!has_questions() && stage_ != Stage::done) begin_next_stage(context, store);
+  if (!has_questions()) {
+    finish(context, store, answer.hash, latest, changed);
+    return true;
+  }
+  // A peer must not be able to keep a comparison running for ever.
+  if (found_.round_trips >= kRoundTripsMax) {
+    context.counters.add(Count::dropped_unexpected);
+    complete_ = false;
+    found_.differs = true;
+    end();
+    return true;
+  }
+  // A pause after each large answer leaves bandwidth for probes and gossip.
+  if (bytes < kMuch) {
+    ask(context, store);
+  } else {
+    next_ = context.after(std::chrono::nanoseconds(1'000'000'000 / kPieceBytesPerSecond) * bytes);
+  }
+  return false;
+}
+
+// If the peer sends its own record for a key, that record decides, and we need not infer a deletion.
+void Repair::spare_replaced_entries(const wire::KvAnswer& answer, std::size_t bytes) {
   if (bytes >= kPieceBytesAim || answer.is_full) gone_.clear();  // later values may have been left out
   for (const wire::KvRecord& record : answer.records) {
     if (const auto gone = gone_.find(record.key); gone != gone_.end() && record.time >= gone->second.time)
       gone_.erase(gone);
   }
-  found_.bytes += bytes;
-  const std::size_t before = changed.size();
-  NotTaken rest = take_all(store, answer.records, now_ms, latest, changed, std::move(sifted.removed));
-  if (fill_in_proofs(context, store, answer.records)) has_got_proofs_ = true;
+}
+
+// After a refusal we must not adopt the peer's known writes, because the refused entry would count as deleted.
+void Repair::note_refused(Context& context, const NotTaken& rest) {
   complete_ = complete_ && rest.refused.empty();
   for (const std::string_view key : rest.refused) {
     if (refused_.size() < kNotSignedMax) refused_.emplace(key);
@@ -297,20 +360,31 @@ bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& ans
   }
   found_.not_signed = not_signed_.size();
   context.counters.add(Count::dropped_unsigned, rest.not_signed.size());
-  if (lists_.empty()) rest.outranked.clear();  // without lists, our entries were sent already, or are in lacking_
+}
+
+// Lists name only values, so the peer would not otherwise hear of the deletions that have beaten its records.
+void Repair::answer_outranked(const Store& store, const NotTaken& rest) {
   for (const std::string_view key : rest.outranked) {
     const Entry* entry = store.find(key);
     if (entry == nullptr) holds_dead_ = true;
     if (entry != nullptr && entry->deleted) to_send_.emplace(key);
   }
-  found_.received += changed.size() - before;
+}
+
+// An answer has a limited size. The ranges that did not fit are asked for again.
+void Repair::look_at_ranges(const Store& store, const wire::KvAnswer& answer) {
   for (std::size_t i = 0; i < ranges_.size(); ++i) {
     if (i < answer.ranges.size()) {
-      look_at(store, ranges_[i], answer.ranges[i]);
+      look_at_range(store, ranges_[i], answer.ranges[i]);
     } else {
       to_ask_.push_back(ranges_[i]);
     }
   }
+}
+
+// Goes backwards, so that unfinished lists return to the front of the queue in their original order.
+void Repair::look_at_lists(Context& context, Store& store, const wire::KvAnswer& answer,
+                           std::vector<std::string>& changed) {
   for (std::size_t i = lists_.size(); i-- > 0;) {
     if (i >= answer.lists.size()) {
       to_ask_.push_front(lists_[i]);
@@ -321,41 +395,14 @@ bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& ans
     if (list.until < part.last)
       to_ask_.push_front({std::max(list.until, part.first) + 1, part.last, part.level, true});
     if (list.lacking.empty()) continue;
+    // The keys are copied first, because dropping an entry changes the tree.
     std::vector<std::string> lacking;
     store.tree().each(part.first, part.last, [&](const HashTree::Item& item) {
       if (std::ranges::binary_search(list.lacking, item.id)) lacking.push_back(*item.key);
       return lacking.size() < list.lacking.size();
     });
-    for (const std::string& key : lacking) look_at(context, store, key, changed);
+    for (const std::string& key : lacking) look_at_lacking(context, store, key, changed);
   }
-  look_at_wanted(store, answer);
-  if (symbols_to_ != 0) look_at(store, answer);
-  if (wanted_.empty()) {
-    for (const std::uint64_t id : std::exchange(lacking_, {})) {
-      if (const HashTree::Item* item = store.tree().find(id); item != nullptr)
-        look_at(context, store, std::string(*item->key), changed);
-    }
-  }
-  deletions_from_ = {answer.next_deletion.ends_ms, std::string(answer.next_deletion.key)};
-  if (deletions_from_.first == 0) deletions_beyond_.clear();
-  while (!has_questions() && stage_ != Stage::done) begin_next_stage(context, store);
-  if (!has_questions()) {
-    finish(context, store, answer.hash, latest, changed);
-    return true;
-  }
-  if (found_.round_trips >= kRoundTripsMax) {
-    context.counters.add(Count::dropped_unexpected);
-    complete_ = false;
-    found_.differs = true;
-    end();
-    return true;
-  }
-  if (bytes < kMuch) {
-    ask(context, store);
-  } else {
-    next_ = context.after(std::chrono::nanoseconds(1'000'000'000 / kPieceBytesPerSecond) * bytes);
-  }
-  return false;
 }
 
 void Repair::look_at_sender(const wire::KvAnswer& answer, const Sifted& sifted) {
@@ -414,8 +461,7 @@ void Repair::finish(const Context& context, Store& store, std::uint64_t their_ha
   }
   found_.differs = store.tree().all().hash != their_hash;
   if (complete_ && theirs_stage_ == Theirs::told) learn_known(store, latest);
-  if (complete_ && !peer_was_new_)
-    store.second_opinion.on_all_entries_of(peer_, context.now.steady, now_ms_, store.known);
+  if (complete_ && !peer_was_new_) store.second_opinion.on_all_entries_of(peer_, now_ms_, store.known);
   std::erase_if(doubts_, [&](const auto& doubt) {
     const Entry* entry = store.find(doubt.first);
     return entry == nullptr || !Store::is_visible(*entry) || !doubt.second.is_about(*entry);

@@ -133,7 +133,8 @@ class Repair {
     bool is_about(const Entry& entry) const { return entry.time == time && entry.writer == writer; }
   };
   void ask(component::Context& context, const Store& store);
-  void look_at(const Store& store, const Part& part, const std::array<std::uint64_t, wire::kKvChildren>& theirs);
+  void look_at_range(const Store& store, const Part& part,
+                     const std::array<std::uint64_t, wire::kKvChildren>& theirs);
   // Handles the writes that the other side knows.
   void look_at_known(const wire::KvAnswer& answer, std::uint64_t latest);
   // Handles the answer for the entries that were wanted by id.
@@ -142,10 +143,19 @@ class Repair {
   static Part to_ask_now(const Store& store, const Part& part);
   void drop(Store& store, const std::string& key, std::vector<std::string>& changed);
   // Handles symbols from the other side.
-  void look_at(const Store& store, const wire::KvAnswer& answer);
+  void look_at_symbols(const Store& store, const wire::KvAnswer& answer);
   // Handles an entry that the other side lacks. It is sent, unless the other side knows that it is dead.
-  void look_at(component::Context& context, Store& store, const std::string& key,
-               std::vector<std::string>& changed);
+  void look_at_lacking(component::Context& context, Store& store, const std::string& key,
+                       std::vector<std::string>& changed);
+  bool counts_as_gone(const Store& store, const std::string& key, const Entry& entry) const;
+  void drop_or_doubt(const component::Context& context, Store& store, const std::string& key, const Entry& entry,
+                     const Doubt& now, std::vector<std::string>& changed);
+  void spare_replaced_entries(const wire::KvAnswer& answer, std::size_t bytes);
+  void note_refused(component::Context& context, const NotTaken& rest);
+  void answer_outranked(const Store& store, const NotTaken& rest);
+  void look_at_ranges(const Store& store, const wire::KvAnswer& answer);
+  void look_at_lists(component::Context& context, Store& store, const wire::KvAnswer& answer,
+                     std::vector<std::string>& changed);
   void look_at_sender(const wire::KvAnswer& answer, const Sifted& sifted);
   // Whether it is enough that the peer knows an entry of this key, and lacks it.
   bool may_peer_delete(std::string_view key) const;

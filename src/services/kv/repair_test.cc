@@ -47,9 +47,9 @@ class Histories : public tests::ComponentFixture {
     std::vector<wire::KvRecord> records;
     for (const std::string& key : keys) {
       records.push_back({key, deleted ? "" : "value", deleted, keys.size() > 1, 0, name, 7, time});
-      for (Written& one : written_[key]) {
-        const auto& [when, who, life] = one.version;
-        one.replaced = one.replaced || members_[at]->store.knows(who, life, when);
+      for (Written& written : written_[key]) {
+        const auto& [when, who, life] = written.version;
+        written.replaced = written.replaced || members_[at]->store.knows(who, life, when);
       }
       written_[key].push_back({{time, name, 7}, deleted});
     }
@@ -64,17 +64,17 @@ class Histories : public tests::ComponentFixture {
 
   // Lets one member ask the other until it has no more questions.
   KvRepair compare(std::size_t at, std::size_t with) {
-    Member& one = *members_[at];
+    Member& member = *members_[at];
     Member& other = *members_[with];
     // For the fixture, the node that asks is always itself, and the other node gets the remaining number.
     const MemberId peer = id(name_of(with == 0 ? at : with));
     auto first_step = context();
-    one.repair.begin(first_step, one.store, peer, {});
-    while (one.repair.runs()) {
-      if (one.repair.next_deadline() != kNever) {
-        steady = std::max(steady, one.repair.next_deadline());
+    member.repair.begin(first_step, member.store, peer, {});
+    while (member.repair.runs()) {
+      if (member.repair.next_deadline() != kNever) {
+        steady = std::max(steady, member.repair.next_deadline());
         auto next = context();
-        one.repair.on_time(next, one.store);
+        member.repair.on_time(next, member.store);
         continue;
       }
       const auto& request = std::get<component::Outbox::Request>(out->items().back());
@@ -90,11 +90,11 @@ class Histories : public tests::ComponentFixture {
       encode(writer, made);
       const auto answer = wire::decode_kv_answer(body_of(answered, wire::HearsayType::kv_answer));
       auto next = context();
-      one.repair.on_answer(next, one.store, *answer, answered.size(), now_ms(), UINT64_MAX, changed);
+      member.repair.on_answer(next, member.store, *answer, answered.size(), now_ms(), UINT64_MAX, changed);
       if (after_first_answer_) std::exchange(after_first_answer_, nullptr)();
     }
-    one.seen = other.seen = std::max(one.seen, other.seen);
-    return one.repair.found();
+    member.seen = other.seen = std::max(member.seen, other.seen);
+    return member.repair.found();
   }
   void expire() {
     std::vector<std::string> ended;

@@ -46,6 +46,15 @@ void Replica::on_identities_changed(const Context& context) {
       context.after(context.config.serf.forget_after));
 }
 
+void Replica::look_for_missing_members(Context& context) {
+  SecondOpinion& opinion = store.second_opinion;
+  if (context.keys == nullptr || !opinion.awaits_missing_members(context.now.steady, store.known)) {
+    missing_members = {};
+  } else if (missing_members.are_all_back(context)) {
+    opinion.on_all_back(context.now.steady);
+  }
+}
+
 std::vector<std::string> Replica::expire(const Context& context) {
   std::vector<std::string> ended;
   store.expire(now_ms(context), ended);

@@ -9,7 +9,8 @@
 #include "base/rng.h"
 #include "membership/component/context.h"
 #include "services/kv/clock.h"
-#include "services/kv/clock_faults.h"
+#include "services/kv/clock_warnings.h"
+#include "services/kv/missing_members.h"
 #include "services/kv/newcomer.h"
 #include "services/kv/shared_settings.h"
 #include "services/kv/store.h"
@@ -28,6 +29,8 @@ class Replica {
   // Deletes the entries that have expired, and returns their keys. Forgets old deletions.
   std::vector<std::string> expire(const component::Context& context);
   void on_identities_changed(const component::Context& context);
+  // Call it now and then, so that waits for a second opinion can end.
+  void look_for_missing_members(component::Context& context);
   // A member has sent its clock.
   void on_clock(component::Context& context, const wire::KvView& theirs);
   // The member is gone, so its clock no longer counts.
@@ -49,6 +52,7 @@ class Replica {
   Store store;
   SharedSettings shared_settings;
   Newcomer newcomer;
+  MissingMembers missing_members;
   Time compared_at{};  // see ReadLastComparison
 };
 

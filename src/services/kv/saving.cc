@@ -104,12 +104,12 @@ void Saving::on_probe_answered(Context& context) {
   pass_to_driver(context);
 }
 
-std::vector<Write> Saving::on_saved(const Context& context, Store& store, const std::string& fault) {
+std::vector<Write> Saving::on_saved(const Context& context, Store& store, const std::string& error) {
   const auto group = std::exchange(group_, nullptr);
   const std::vector<std::string> keys = std::exchange(keys_, {});
   if (way_ == Way::unknown) way_ = Way::action;
-  fault_ = fault;
-  if (fault.empty()) {
+  error_ = error;
+  if (error.empty()) {
     if (saves_known_) {
       known_.clear();
       complete_ = number_;
@@ -154,7 +154,7 @@ std::shared_ptr<const KvToKeep> Saving::rest(const Store& store, std::uint32_t l
 
 bool Saving::is_waiting(const Store& store, std::string_view prefix) const {
   const auto has_prefix = [prefix](const std::string& key) { return key.starts_with(prefix); };
-  return has_disk_ && fault_.empty() &&
+  return has_disk_ && error_.empty() &&
          (std::ranges::any_of(keys_, has_prefix) || std::ranges::any_of(store.unsaved_keys(), has_prefix));
 }
 

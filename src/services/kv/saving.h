@@ -30,9 +30,9 @@ class Saving {
   // Passes on the next group with these writes, unless there is nothing to save. REQUIRES: has_disk() &&
   // !is_busy().
   void save(component::Context& context, Store& store, std::uint32_t life, std::vector<Write> writes);
-  // on_saved handles the answer for the present group, and returns its writes. `fault`: why the disk refused it.
+  // on_saved handles the answer for the present group, and returns its writes. `error`: why the disk refused it.
   bool waits_for(std::uint64_t group) const { return is_busy() && group == number_; }
-  std::vector<Write> on_saved(const component::Context& context, Store& store, const std::string& fault);
+  std::vector<Write> on_saved(const component::Context& context, Store& store, const std::string& error);
   // The driver has answered the empty group that finds out whether it ignores SaveKv (hearsay/action.h).
   void on_probe_answered(component::Context& context);
   // More writes are known. That is saved with the next entries, or after a while.
@@ -43,14 +43,14 @@ class Saving {
   std::uint64_t group_for(const Store& store) const {
     return store.unsaved() > 0 ? number_ + 1 : is_busy() ? number_ : 0;
   }
-  bool has_saved(std::uint64_t group) const { return group <= complete_ || !fault_.empty(); }
+  bool has_saved(std::uint64_t group) const { return group <= complete_ || !error_.empty(); }
   // The answer to IsWaitingForDisk.
   bool is_waiting(const Store& store, std::string_view prefix) const;
   // The answer to ReadUnsavedKv.
   std::shared_ptr<const KvToKeep> rest(const Store& store, std::uint32_t life) const;
 
   std::size_t entries_of_others() const { return keys_.size(); }
-  const std::string& fault() const { return fault_; }
+  const std::string& error() const { return error_; }
 
   template <class Archive>
   void fields(Archive& archive) {
@@ -74,7 +74,7 @@ class Saving {
   bool saves_known_ = false;               // whether the group has known writes
   Time known_due_ = kNever;                // when to save the known writes at the latest
   Time pause_until_{};                     // for the entries of others; our own writes do not wait for it
-  std::string fault_;
+  std::string error_;
 };
 
 }  // namespace hearsay::services::kv

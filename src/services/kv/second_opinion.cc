@@ -1,5 +1,6 @@
 #include "services/kv/second_opinion.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace hearsay::services::kv {
@@ -38,9 +39,20 @@ void SecondOpinion::keep_waiting(const KnownKv& row, std::uint64_t latest) {
   if (has_room_for(row.writer, row.life)) waiting_.merge({row}, latest);
 }
 
-void SecondOpinion::on_all_entries_of(std::string_view peer, Time now, std::uint64_t now_ms, Known& known) {
+bool SecondOpinion::awaits_missing_members(Time now, const Known& known) const {
+  return std::ranges::any_of(waits_, [&](const auto& entry) {
+    const auto& [writer, wait] = entry;
+    return now >= wait.all_back_by && !wait.are_all_back && is_awaited_for(writer, known);
+  });
+}
+
+void SecondOpinion::on_all_back(Time now) {
+  for (auto& [writer, wait] : waits_) wait.are_all_back = now >= wait.all_back_by;
+}
+
+void SecondOpinion::on_all_entries_of(std::string_view peer, std::uint64_t now_ms, Known& known) {
   for (const auto& [writer, wait] : waits_) {
-    if (writer == peer || now < wait.all_back_by || !is_awaited_for(writer, known)) continue;
+    if (writer == peer || !wait.are_all_back || !is_awaited_for(writer, known)) continue;
     // Like any writer without values, the note is forgotten when it is among the oldest.
     known.merge({{writer, wait.certificates, kEndOfWait, {}, now_ms << 16}}, UINT64_MAX);
   }

@@ -4,9 +4,9 @@
 // version to another write (docs/decisions/0076).
 //
 // Therefore the word of such a writer waits until this node has all that it wrote before. That is so when every
-// member has had the time to return, and this node then has all entries of a different member. The end of the wait
-// is noted among the known writes. So it is saved with them, and reaches other nodes only together with all
-// entries.
+// member has had the time to return, none is missing (missing_members.h), and this node then has all entries of a
+// different member. The end of the wait is noted among the known writes. So it is saved with them, and reaches
+// other nodes only together with all entries.
 #pragma once
 
 #include <map>
@@ -37,13 +37,17 @@ class SecondOpinion {
   const Known& waiting() const { return waiting_; }
   void drop_waiting() { waiting_ = Known(); }
 
+  // Whether the time of a wait is over, so that it needs on_all_back().
+  bool awaits_missing_members(Time now, const Known& known) const;
+  void on_all_back(Time now);
   // This node has all entries of this member, which is not catching up itself.
-  void on_all_entries_of(std::string_view peer, Time now, std::uint64_t now_ms, Known& known);
+  void on_all_entries_of(std::string_view peer, std::uint64_t now_ms, Known& known);
 
  private:
   struct Wait {
     std::uint32_t certificates = 0;  // as in Narrowed
     Time all_back_by{};
+    bool are_all_back = false;
   };
   bool has_room_for(std::string_view writer, std::uint32_t life) const;
 

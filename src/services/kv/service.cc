@@ -13,13 +13,14 @@ using wire::HearsayType;
 
 namespace {
 
-// Whether a first copy from this peer is to be repeated, because one of the two has yet to reach its cluster.
-bool asks_again(const Context& context, const ServiceRegistry* registry, const wire::KvAnswer& answer, Copy copy) {
-  if (lacks_seed(context) && copy == Copy::partial) return true;  // the peer may be complete in a moment
+// A first copy from this peer is to be repeated if one of the two has yet to reach its cluster.
+Copy judge_copy(const Context& context, const ServiceRegistry* registry, const wire::KvAnswer& answer, Copy copy) {
+  if (lacks_seed(context) && copy == Copy::partial) return Copy::failed;  // the peer may be complete in a moment
+  if (!answer.lacks_seed || registry == nullptr) return copy;
   // A node that is a complete cluster by itself may have joined the peer to be its cluster. Then each would wait
   // for the other.
-  return answer.lacks_seed && registry != nullptr &&
-         answer_in<ReadCopyState>(registry->read(ReadCopyState{}, context.now.steady)) != CopyState::complete;
+  const CopyState own = answer_in<ReadCopyState>(registry->read(ReadCopyState{}, context.now.steady));
+  return own == CopyState::complete ? copy : Copy::lacks_seed;
 }
 
 // Null: it has not just changed, or is no longer valid.
@@ -35,7 +36,7 @@ const wire::Record* changed_own_certificate(const component::Context& context) {
 // ---- writes of this node ----
 
 void Kv::on_command(Context& context, CommandId id, const WriteKv& write) {
-  if (auto fault = writing_.add(context, id, write)) return refuse(context, id, *std::move(fault));
+  if (auto error = writing_.add(context, id, write)) return refuse(context, id, *std::move(error));
   write_waiting(context);
 }
 
@@ -126,9 +127,9 @@ void Kv::on_command(Context& context, CommandId id, const RepairKv& repair) {
   if (!peer) return refuse(context, id, peer.error());
   // Nobody waits for the running comparison, and it will be repeated by itself.
   if (spreading_.repair().runs()) end_repair(context, std::nullopt);
-  if (auto fault = fault_of_time(context, replica_.clock)) {
+  if (auto error = validate_time(context, replica_.clock)) {
     if (replica_.now_ms(context) << 16 > replica_.clock.latest_of_most(context.now))
-      return refuse(context, id, *std::move(fault));
+      return refuse(context, id, *std::move(error));
     writing_.take_back(context);
     ends_ = replica_.next_end(context);
   }
@@ -202,47 +203,63 @@ bool Kv::may_lack_entries(const Context& context) const {
 
 bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView body) {
   if (type == HearsayType::kv_view) {
-    const auto view = wire::decode_kv_view(body);
-    if (readable(context, view) == nullptr) return false;
-    const MemberId sender = sender_of(context, origin, view->sender);
-    if (!sender.valid()) return false;
-    replica_.on_clock(context, *view);
-    replica_.shared_settings.on_view(context, *view);
-    if (writing_.on_clock()) write_waiting(context);
-    spreading_.on_view(context, sender, *view);
-    hand_over_.on_view(context, *view);
+    hear_view(context, origin, body);
     return false;
   }
+  // The other messages read or change entries, which strangers may not do.
   if (!component::vouches(context, origin)) {
     context.counters.add(Count::dropped_unexpected);
     return false;
   }
-  std::vector<std::string> keys;
   if (type == HearsayType::kv_news) {
-    auto news = wire::decode_kv_news(body);
-    if (readable(context, news) == nullptr) return false;
-    // Each rumor comes several times, and is verified once.
-    if (context.keys != nullptr && replica_.store.has_applied(news->records)) return false;
-    const auto proofs = proofs_of_news(context, body, *news);
-    if (!proofs) return false;
-    for (std::size_t i = 0; i < proofs->size(); ++i) news->records[i].proof = (*proofs)[i];
-    if (!spreading_.on_news(context, origin, *news, keys)) return false;
-    ++writes_;
-    on_changed(context, keys);
+    hear_news(context, origin, body);
     return false;
   }
-  if (type == HearsayType::kv_ask) {
-    const auto ask = wire::decode_kv_ask(body);
-    if (readable(context, ask) == nullptr) return false;
-    Standing standing{may_lack_entries(context), hand_over_.is_ending(context.now.steady),
-                      lacks_seed(context) && !has_first_copy(context)};
-    if (ask->hands_over && origin.may_be_from(ask->sender)) standing.copied = hand_over_.copied_from(ask->sender);
-    if (!spreading_.on_ask(context, origin, *ask, standing, keys)) return false;
-    if (ask->hands_over && !standing.is_ending) hand_over_.take_over(ask->sender);
-    writes_ += keys.size();
-    if (!keys.empty()) on_changed(context, keys);
-    return true;
-  }
+  return type == HearsayType::kv_ask ? hear_ask(context, origin, body) : hear_answer(context, origin, body);
+}
+
+void Kv::hear_view(Context& context, const Origin& origin, ByteView body) {
+  const auto view = wire::decode_kv_view(body);
+  if (readable(context, view) == nullptr) return;
+  const MemberId sender = sender_of(context, origin, view->sender);
+  if (!sender.valid()) return;
+  replica_.on_clock(context, *view);
+  replica_.shared_settings.on_view(context, *view);
+  if (writing_.on_clock()) write_waiting(context);
+  spreading_.on_view(context, sender, *view);
+  hand_over_.on_view(context, *view);
+}
+
+void Kv::hear_news(Context& context, const Origin& origin, ByteView body) {
+  auto news = wire::decode_kv_news(body);
+  if (readable(context, news) == nullptr) return;
+  // Each rumor comes several times, and is verified once.
+  if (context.keys != nullptr && replica_.store.has_applied(news->records)) return;
+  const auto proofs = proofs_of_news(context, body, *news);
+  if (!proofs) return;
+  for (std::size_t i = 0; i < proofs->size(); ++i) news->records[i].proof = (*proofs)[i];
+  std::vector<std::string> keys;
+  if (!spreading_.on_news(context, origin, *news, keys)) return;
+  ++writes_;
+  on_changed(context, keys);
+}
+
+bool Kv::hear_ask(Context& context, const Origin& origin, ByteView body) {
+  const auto ask = wire::decode_kv_ask(body);
+  if (readable(context, ask) == nullptr) return false;
+  Standing standing{may_lack_entries(context), hand_over_.is_ending(context.now.steady),
+                    lacks_seed(context) && !has_first_copy(context)};
+  if (ask->hands_over && origin.may_be_from(ask->sender)) standing.copied = hand_over_.copied_from(ask->sender);
+  std::vector<std::string> keys;
+  if (!spreading_.on_ask(context, origin, *ask, standing, keys)) return false;
+  // A member that is ending itself cannot take on the duty to spread these writes.
+  if (ask->hands_over && !standing.is_ending) hand_over_.take_over(ask->sender);
+  writes_ += keys.size();
+  if (!keys.empty()) on_changed(context, keys);
+  return true;
+}
+
+bool Kv::hear_answer(Context& context, const Origin& origin, ByteView body) {
   if (!spreading_.repair().owns(origin.stream) && !hand_over_.owns(origin.stream)) return false;
   auto answer = wire::decode_kv_answer(body);
   if (readable(context, answer) == nullptr) return false;
@@ -250,6 +267,7 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
     hand_over_.on_answer(context, *answer);
     return true;
   }
+  // A command must not report success on the word of a member that may have been revoked.
   if (spreading_.repair().command().value != 0 && origin.sender != nullptr &&
       !is_confirmed_sender(context, origin)) {
     end_repair(context, Error{Errc::wrong_state,
@@ -272,8 +290,7 @@ void Kv::on_answer(Context& context, const Origin& origin, wire::KvAnswer& answe
   const Repair& repair = spreading_.repair();
   if (repair.took_all()) hand_over_.on_copied(repair.found().peer, repair.claims());
   if (repair.copy() != Copy::failed) replica_.compared_at = context.now.steady;
-  last_copy_.set(repair.address(),
-                 asks_again(context, registry_, answer, repair.copy()) ? Copy::failed : repair.copy());
+  last_copy_.set(repair.address(), judge_copy(context, registry_, answer, repair.copy()));
   Overflow& overflow = replica_.store.overflow;
   if (answer.overflows && !has_first_copy(context)) {
     if (!overflow.lasts()) {
@@ -302,12 +319,12 @@ void Kv::on_stream_end(Context& context, StreamId stream, const std::string& why
                             "what had come by then stays; try another member"});
 }
 
-void Kv::end_repair(Context& context, std::optional<Error> fault) {
-  spreading_.end_repair(context, !fault);
+void Kv::end_repair(Context& context, std::optional<Error> error) {
+  spreading_.end_repair(context, !error);
   holders_.answer(context);
   const Repair& repair = spreading_.repair();
-  if (fault) {
-    refuse(context, repair.command(), *std::move(fault));
+  if (error) {
+    refuse(context, repair.command(), *std::move(error));
     return spreading_.hurry(context);
   }
   if (writing_.write_again(context)) write_waiting(context);
@@ -385,7 +402,7 @@ void Kv::fill(NodeInfo& info) const {
   figures.unsaved = static_cast<std::uint32_t>(store.unsaved() + saving_.entries_of_others());
   figures.progress = spreading_.repair().progress();
   figures.clock_ms = -replica_.clock.wrong_by_ms();
-  figures.fault = saving_.fault();
+  figures.fault = saving_.error();
   figures.writers = static_cast<std::uint32_t>(store.known.with_values());
   figures.past_writers = static_cast<std::uint32_t>(store.known.past());
   info.limits.push_back({"kv_bytes", store.bytes(), store.bytes_max()});

@@ -70,8 +70,8 @@ class Kv final : public Service {
   }
   std::vector<KvEntry> read(const ListKv& some, Time /*now*/) const { return replica_.store.list(some); }
   KvPage read(const ReadKvPage& some, Time /*now*/) const { return replica_.store.page(some); }
-  std::vector<KvUpdate> read(const ReadKvHistory& one, Time /*now*/) const {
-    return replica_.store.history_of(one.key);
+  std::vector<KvUpdate> read(const ReadKvHistory& question, Time /*now*/) const {
+    return replica_.store.history_of(question.key);
   }
   KvPasts read(const ListKvHistory& some, Time /*now*/) const { return replica_.store.changed_since(some); }
   ReadUnsavedKv::Answer read(const ReadUnsavedKv& /*question*/, Time /*now*/) const {
@@ -86,8 +86,8 @@ class Kv final : public Service {
   bool read(const IsComplete& /*question*/, Time /*now*/) const {
     return !replica_.newcomer.is_behind() && spreading_.repair().progress() == 100;
   }
-  bool read(const IsPermitted& one, Time /*now*/) const {
-    return replica_.store.is_permitted({.key = one.key, .value = one.value, .writer = {}});
+  bool read(const IsPermitted& question, Time /*now*/) const {
+    return replica_.store.is_permitted({.key = question.key, .value = question.value, .writer = {}});
   }
   bool read(const IsWaitingForDisk& question, Time /*now*/) const {
     return saving_.is_waiting(replica_.store, question.prefix);
@@ -106,6 +106,7 @@ class Kv final : public Service {
   void on_stream_end(Context& context, StreamId stream, const std::string& why) override;
   void compare_with(Context& context, MemberId peer) override;
   Copy copy_from(Context& context, MemberId peer) override;
+  void forget_copy() override { last_copy_ = {}; }
   void on_outcome(Context& context, const component::Outcome& outcome) override;
   void on_identities_changed(Context& context) override;
   void on_time(Context& context) override;
@@ -132,9 +133,14 @@ class Kv final : public Service {
   bool has_first_copy(const Context& context) const;
   // Whether a new member must not take a copy of this store for the whole.
   bool may_lack_entries(const Context& context) const;
+  // The results are those of Service::on_message: true if a request was answered, or this was the answer to ours.
   bool hear(Context& context, const Origin& origin, wire::HearsayType type, ByteView body);
+  void hear_view(Context& context, const Origin& origin, ByteView body);
+  void hear_news(Context& context, const Origin& origin, ByteView body);
+  bool hear_ask(Context& context, const Origin& origin, ByteView body);
+  bool hear_answer(Context& context, const Origin& origin, ByteView body);
   void on_answer(Context& context, const Origin& origin, wire::KvAnswer& answer, std::size_t bytes);
-  void end_repair(Context& context, std::optional<Error> fault);
+  void end_repair(Context& context, std::optional<Error> error);
   void tell_application(Context& context);
   void continue_hand_over(Context& context) {
     hand_over_.on_time(context, writing_.has_waiting() || saving_.has_writes());

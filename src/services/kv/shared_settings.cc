@@ -54,7 +54,7 @@ void SharedSettings::on_view(component::Context& context, const wire::KvView& th
                             "; give all members the same " + key}});
 }
 
-std::optional<Error> SharedSettings::fault_of(const Store& store, const KvChange& change, Time now) const {
+std::optional<Error> SharedSettings::validate_setting(const Store& store, const KvChange& change, Time now) const {
   if (now >= other_signers_until_ || store.is_guarded(change.key)) return std::nullopt;
   const Entry* held = store.find(change.key);
   if (held == nullptr || !read_signed(held->value) || (change.value && read_signed(*change.value)))

@@ -21,7 +21,7 @@ class SharedSettings {
   void on_view(component::Context& context, const wire::KvView& theirs);
   // Refuses to replace a signed value by an unsigned one while another member has other signers. That member would
   // keep the signed value, and the two would read different ones.
-  std::optional<Error> fault_of(const Store& store, const KvChange& change, Time now) const;
+  std::optional<Error> validate_setting(const Store& store, const KvChange& change, Time now) const;
 
  private:
   wire::KvView::Settings ours_;

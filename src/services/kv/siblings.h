@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "base/hash.h"
+#include "base/hex.h"
 #include "wire/kv.h"
 
 namespace hearsay::services::kv {
@@ -21,7 +22,7 @@ inline std::string sibling_key(std::string_view key, const KvVersion& version) {
   hash.add(std::uint64_t{version.life});
   std::string name(key);
   name += wire::kKvSiblingMark;
-  for (int shift = 60; shift >= 0; shift -= 4) name += "0123456789abcdef"[hash.value() >> shift & 15];
+  name += base::to_hex(hash.value());
   return name;
 }
 

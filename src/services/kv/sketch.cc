@@ -51,14 +51,14 @@ std::optional<Sketch::Difference> Sketch::difference(std::vector<KvSymbol> their
   std::vector<std::size_t> to_see(theirs.size());
   for (std::size_t i = 0; i < to_see.size(); ++i) to_see[i] = i;
   while (!to_see.empty()) {
-    const KvSymbol one = theirs[to_see.back()];
+    const KvSymbol symbol = theirs[to_see.back()];
     to_see.pop_back();
-    const bool is_theirs = one.count == 1;
-    if ((!is_theirs && one.count != UINT32_MAX) || one.check != check_of(one.sum)) continue;
+    const bool is_theirs = symbol.count == 1;
+    if ((!is_theirs && symbol.count != UINT32_MAX) || symbol.check != check_of(symbol.sum)) continue;
     if (found.theirs.size() + found.ours.size() >= theirs.size()) return std::nullopt;  // these symbols are forged
-    (is_theirs ? found.theirs : found.ours).push_back(one.sum);
-    each_symbol(one.sum, theirs.size(), [&](std::size_t at) {
-      apply(theirs[at], one.sum, one.check, 0 - one.count);
+    (is_theirs ? found.theirs : found.ours).push_back(symbol.sum);
+    each_symbol(symbol.sum, theirs.size(), [&](std::size_t at) {
+      apply(theirs[at], symbol.sum, symbol.check, 0 - symbol.count);
       to_see.push_back(at);
     });
   }

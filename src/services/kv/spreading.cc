@@ -212,10 +212,11 @@ MemberId Spreading::pick_to_ask(const Context& context) const {
 
 void Spreading::on_view(Context& context, MemberId sender, const wire::KvView& theirs) {
   if (theirs.asks) replica_->tell_view(context, sender, false);
+  replica_->look_for_missing_members(context);
   const std::uint64_t ours = replica_->store.tree().all().hash;
   if (theirs.hash == ours) replica_->compared_at = context.now.steady;
   if (theirs.hash == ours && !theirs.behind)
-    replica_->store.second_opinion.on_all_entries_of(theirs.sender, context.now.steady, replica_->now_ms(context),
+    replica_->store.second_opinion.on_all_entries_of(theirs.sender, replica_->now_ms(context),
                                                      replica_->store.known);
   unsigned& passed_over = context.members.is_far(sender) ? passed_over_far_ : passed_over_near_;
   if (theirs.hash == ours && theirs.known == replica_->store.known.hash()) {

@@ -1,5 +1,27 @@
 // All entries of a node, including remembered deletions, and the rules that decide which of two writes wins. It has
 // no clock: callers pass the time.
+//
+// Why a deleted key cannot return. Every write has a version: its time and its writer. Suppose that a member has
+// missed the deletion of a key, and offers the old value again.
+//
+// 1. For KvConfig::tombstone_age, the deletion is an entry like any other. Its version is later than that of the
+//    value, so the value loses (outranks).
+// 2. When an entry is replaced or removed, its version is added to the known writes (make_known, known.h), at the
+//    latest when the rest of its write has come. Those need only one row for each writer, so they outlast the
+//    deletion. A write that is known but not held must have been replaced or deleted, and take() rejects it.
+// 3. A node that never held the value learns its version from the known writes of a peer, at the end of a complete
+//    comparison (repair.h). A deletion whose rumor arrives late is kept longer, to leave time for that.
+// 4. The member with the old value finds in a comparison that its peer knows the write and lacks the entry. So it
+//    drops the entry, too.
+//
+// The argument has limits. A write that no deleting member ever saw counts as new once the deletion is forgotten.
+// Writes after a gap are known only up to kLaterMax, until a comparison closes the gap.
+// Beyond KvConfig::past_writers_max, the oldest writers without values are forgotten. A
+// value of such a writer cannot be told from one that never arrived, so it is kept and reported (take_ancient).
+// Where known writes cannot be trusted, the deletions themselves are kept: see is_guarded and keep_old_deletions.
+//
+// store_take.cc decides what a write changes, store.cc keeps the entries and their indexes, and store_reads.cc
+// answers questions.
 #pragma once
 
 #include <cstdint>
@@ -198,6 +220,22 @@ class Store {
   Overflow overflow;
 
  private:
+  // The steps of take(), in their order.
+  struct Incoming;
+  struct Comparison;
+  Comparison compare(const Incoming& write) const;
+  bool is_same_write(const Incoming& write, const wire::KvRecord& record, const Entry& held) const;
+  bool is_dead(bool is_known, const wire::KvRecord& record, const Entry* held) const;
+  bool exceeds_write_limits(const Incoming& write) const;
+  std::optional<Taken> maybe_refuse(const Incoming& write, const Comparison& found);
+  void apply_record(const Incoming& write, const wire::KvRecord& record, std::uint64_t number,
+                    std::vector<std::string>& changed);
+  std::uint64_t deletion_ends_ms(const Incoming& write, const wire::KvRecord& record, const Entry* held) const;
+  void maybe_make_known(const Incoming& write, const Comparison& found);
+
+  static std::uint64_t bytes_of(std::string_view key, const Entry& entry) {
+    return key.size() + entry.value.size() + kKvEntryBytes;
+  }
   // When it was written, deleted, or expired.
   std::uint64_t changed_ms(const Entry& entry) const {
     return entry.deleted && entry.ends_ms > tombstone_ms_ ? entry.ends_ms - tombstone_ms_ : entry.time >> 16;

@@ -168,9 +168,9 @@ KvPasts Store::changed_since(const ListKvHistory& question) const {
     if (changed >= since) {
       std::vector<KvUpdate> values = history_of(key);
       const auto older = std::ranges::find_if(
-          values, [&](const KvUpdate& one) { return one.version.time >> 16 < since && !one.ended; });
+          values, [&](const KvUpdate& update) { return update.version.time >> 16 < since && !update.ended; });
       if (older != values.end()) values.erase(older + 1, values.end());
-      for (const KvUpdate& one : values) bytes += one.value.value_or("").size();
+      for (const KvUpdate& update : values) bytes += update.value.value_or("").size();
       found.keys.push_back({key, std::move(values)});
     }
     if (looks >= kPastLooksMax || found.keys.size() >= kPastsMax || bytes >= kListBytesMax) {

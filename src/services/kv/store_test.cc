@@ -65,9 +65,9 @@ void merge(Store& into, const Store& from) {
   std::vector<wire::KvRecord> records;
   std::set<std::string_view> told;
   for (const auto& [key, entry] : from.entries()) {
-    for (const std::string_view one : from.together_with(key, entry)) {
-      const auto place = from.entries().find(one);
-      if (told.insert(one).second) records.push_back(from.record_of(place->first, place->second));
+    for (const std::string_view companion : from.together_with(key, entry)) {
+      const auto place = from.entries().find(companion);
+      if (told.insert(companion).second) records.push_back(from.record_of(place->first, place->second));
     }
   }
   std::vector<std::string> changed;
@@ -80,8 +80,8 @@ TEST(KvStore, writes_count_the_same_in_any_order_and_however_often_they_come) {
     SCOPED_TRACE(seed);
     base::Rng rng(seed);
     std::vector<Told> writes = some_writes(rng);
-    Store one{KvConfig{}}, other{KvConfig{}};
-    for (const Told& write : writes) take(one, write);
+    Store first{KvConfig{}}, other{KvConfig{}};
+    for (const Told& write : writes) take(first, write);
     rng.shuffle(std::span<Told>(writes));
     std::map<std::string, KvVersion> seen;
     for (std::size_t i = 0; i < writes.size(); ++i) {
@@ -92,10 +92,10 @@ TEST(KvStore, writes_count_the_same_in_any_order_and_however_often_they_come) {
         seen[key] = other.version_of(entry);
       }
     }
-    ASSERT_EQ(text_of(one), text_of(other));
-    const std::string before = text_of(one);
-    merge(one, other);
-    ASSERT_EQ(text_of(one), before);
+    ASSERT_EQ(text_of(first), text_of(other));
+    const std::string before = text_of(first);
+    merge(first, other);
+    ASSERT_EQ(text_of(first), before);
   }
 }
 
@@ -107,6 +107,27 @@ TEST(KvStore, a_write_that_names_a_key_twice_is_nobodys) {
                                           {"app/a", "a", false, true, 0, "n1", 7, 5}};
   EXPECT_EQ(store.take(write, 0, kNowMs, changed), Store::Taken::malformed);
   EXPECT_TRUE(store.entries().empty());
+  EXPECT_TRUE(changed.empty());
+}
+
+TEST(KvStore, a_deletion_whose_rumor_comes_late_still_keeps_the_older_value_out) {
+  constexpr std::uint64_t kAgeMs = 60'000;
+  KvConfig config;
+  config.tombstone_age = std::chrono::milliseconds(kAgeMs);
+  const wire::KvRecord value{"a", "1", false, false, 0, "n1", 7, (kNowMs - 3 * kAgeMs) << 16};
+  const wire::KvRecord deletion{"a", "", true, false, 0, "n2", 7, (kNowMs - 2 * kAgeMs) << 16};
+  Store store{config};
+  std::vector<std::string> changed;
+  ASSERT_EQ(store.take({&deletion, 1}, 0, kNowMs, changed), Store::Taken::news);
+
+  const std::uint64_t end_ms = kNowMs + kAgeMs / 2;
+  store.expire(end_ms - 1, changed);
+  EXPECT_EQ(store.take({&value, 1}, 0, end_ms - 1, changed), Store::Taken::older);
+  EXPECT_FALSE(store.see("a").is_there());
+
+  store.expire(end_ms, changed);
+  EXPECT_EQ(store.find("a"), nullptr);
+  EXPECT_EQ(store.take({&value, 1}, 0, end_ms, changed), Store::Taken::dead);
   EXPECT_TRUE(changed.empty());
 }
 
@@ -178,10 +199,10 @@ TEST(GuardedKeys, take_only_what_is_signed_and_an_old_value_never_replaces_a_new
     return store.take({&record, 1}, {}, kNowMs, changed);
   };
   const auto made = [&](std::string_view key, std::uint64_t at, std::string_view value, bool deletes = false) {
-    SignedValue one{at, signer, {}, deletes, value};
-    const std::string signature = base::to_base64(toy_signature(as_bytes(text_to_sign(key, one))));
-    one.signature = signature;
-    return write_signed(one);
+    SignedValue signed_value{at, signer, {}, deletes, value};
+    const std::string signature = base::to_base64(toy_signature(as_bytes(text_to_sign(key, signed_value))));
+    signed_value.signature = signature;
+    return write_signed(signed_value);
   };
   const auto seen = [&] {
     const Store::Seen held = store.see("app/a");
@@ -265,7 +286,7 @@ TEST(KvStore, what_has_changed_since_then_is_told_by_key_with_what_it_was_before
     std::string text;
     for (const auto& [key, values] : store.changed_since(question).keys) {
       text += key + ":";
-      for (const KvUpdate& one : values) text += " " + one.value.value_or(one.ended ? "ended" : "deleted");
+      for (const KvUpdate& update : values) text += " " + update.value.value_or(update.ended ? "ended" : "deleted");
       text += "\n";
     }
     return text;

@@ -9,8 +9,8 @@ namespace hearsay::services::kv {
 std::size_t size_of_first_write(std::span<const wire::KvRecord> records) {
   const wire::KvRecord& first = records.front();
   if (!first.together) return 1;
-  const auto other = std::ranges::find_if(records, [&](const wire::KvRecord& one) {
-    return one.time != first.time || one.writer != first.writer || one.life != first.life;
+  const auto other = std::ranges::find_if(records, [&](const wire::KvRecord& record) {
+    return record.time != first.time || record.writer != first.writer || record.life != first.life;
   });
   return static_cast<std::size_t>(other - records.begin());
 }

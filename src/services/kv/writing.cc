@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "services/kv/checks.h"
-#include "services/kv/clock_faults.h"
+#include "services/kv/clock_warnings.h"
 #include "services/kv/proof.h"
 #include "services/kv/siblings.h"
 #include "services/service.h"
@@ -47,7 +47,7 @@ std::vector<wire::KvRecord> records_of(const Write& write) {
 }
 
 std::optional<Error> Writing::add(const Context& context, CommandId id, const WriteKv& write) {
-  if (auto fault = fault_of(write.changes, replica_->now_ms(context))) return fault;
+  if (auto error = validate_changes(write.changes, replica_->now_ms(context))) return error;
   if (waiting_.size() >= kWritesWaitingMax) {
     return Error{Errc::wrong_state, std::to_string(waiting_.size()) + " writes wait for the disk already",
                  "wait until some of them have ended"};
@@ -73,15 +73,15 @@ std::vector<Write> Writing::take(Context& context, std::size_t entries) {
     if (std::ranges::any_of(changes, [&](const KvChange& change) { return keys.contains(change.key); })) break;
     Waiting next = std::move(waiting_.front());
     waiting_.pop_front();
-    auto fault = fault_of_time(context, replica_->clock);
-    if (!fault) fault = fault_of_writers(next.changes);
-    if (!fault) fault = fault_now(replica_->store, replica_->self, next.changes);
+    auto error = validate_time(context, replica_->clock);
+    if (!error) error = validate_writers(next.changes);
+    if (!error) error = validate_against_store(replica_->store, replica_->self, next.changes);
     for (const KvChange& change : next.changes) {
-      if (!fault) fault = coming_role.refusal_of(context.now.steady, change.key);
-      if (!fault) fault = replica_->shared_settings.fault_of(replica_->store, change, context.now.steady);
+      if (!error) error = coming_role.refusal_of(context.now.steady, change.key);
+      if (!error) error = replica_->shared_settings.validate_setting(replica_->store, change, context.now.steady);
     }
-    if (fault) {
-      refuse(context, next.id, *std::move(fault));
+    if (error) {
+      refuse(context, next.id, *std::move(error));
       continue;
     }
     taken.push_back(prepare(context, std::move(next)));
@@ -91,7 +91,7 @@ std::vector<Write> Writing::take(Context& context, std::size_t entries) {
   return taken;
 }
 
-std::optional<Error> Writing::fault_of_writers(const std::vector<KvChange>& changes) const {
+std::optional<Error> Writing::validate_writers(const std::vector<KvChange>& changes) const {
   const Known& known = replica_->store.known;
   if (known.with_values() < kKvWritersMax ||
       std::ranges::none_of(changes, [](const auto& change) { return change.value.has_value(); }))
@@ -119,7 +119,7 @@ Write Writing::prepare(const Context& context, Waiting waiting) {
   if (self != Known::kNobody) last_ = std::max(last_, store.known.row(self).until);
   Write write{waiting.id, last_, {}};
   const KvVersion version{last_ = replica_->clock.tick(context.now), replica_->self, life_};
-  std::size_t room = kKvChangesMax;  // members accept no larger writes; the rest is for the next one
+  std::size_t room = kKvChangesMax;  // members accept no larger writes; see validate_replaced_count
   for (KvChange& change : waiting.changes) {
     for (const std::string& replaced : replaced_by(store, change)) {
       if (room == 0) break;
@@ -152,7 +152,7 @@ bool Writing::knows_time(Context& context) {
   // answer.
   const bool may_ask =
       clocks_asked_ == Time{} || (is_compared && context.now.steady - clocks_asked_ > kAskClocksAgain);
-  if (!may_ask || (is_compared && !fault_of_time(context, replica_->clock))) return true;
+  if (!may_ask || (is_compared && !validate_time(context, replica_->clock))) return true;
   std::vector<MemberId> asked;
   pick_hearsay_peers(context, replica_->rng, kClocksAsked, asked);
   if (asked.empty()) return true;

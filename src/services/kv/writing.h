@@ -68,7 +68,7 @@ class Writing {
   // Whether the time of the next write can be chosen. Otherwise asks others for their clocks, once.
   bool knows_time(component::Context& context);
   // Refuses a writer beyond kKvWritersMax, because the list of all must fit into one message.
-  std::optional<Error> fault_of_writers(const std::vector<KvChange>& changes) const;
+  std::optional<Error> validate_writers(const std::vector<KvChange>& changes) const;
   bool is_life_forgotten() const;
   Write prepare(const component::Context& context, Waiting waiting);
   void begin_life(const component::Context& context);

@@ -1,5 +1,6 @@
 // What a node tells its disk, and what it makes of the disk's answers.
 #include "services/kv/service.h"
+#include "services/kv/siblings.h"
 #include "support/component_fixture.h"
 
 namespace hearsay::services::kv {
@@ -55,6 +56,27 @@ class KvDisk : public tests::ComponentFixture {
   }
   std::unique_ptr<Kv> kv_;
 };
+
+TEST_F(KvDisk, a_deletion_of_more_siblings_than_fit_into_a_write_is_refused) {
+  config.kv.siblings = {"cart/"};
+  restart();
+  const auto kept = std::make_shared<KvToKeep>();
+  WriteKv deletion;
+  for (std::uint32_t number = 1; number <= 600; ++number) {
+    const std::string key = "cart/" + std::to_string(number);
+    deletion.changes.push_back({key});
+    for (const char* writer : {"n2", "n3"}) {
+      const KvVersion version{kTakenBack + number, writer, 1};
+      kept->entries.push_back({sibling_key(key, version), "value", version});
+    }
+  }
+  tell(RestoreKv{kept});
+  out->clear();
+  tell(deletion);
+  const auto* end = std::get<Notice>(out->items().front()).as<CommandDone>();
+  ASSERT_TRUE(end != nullptr && end->error);
+  EXPECT_TRUE(end->error->cause.starts_with("it replaces 1200 siblings")) << end->error->cause;
+}
 
 TEST_F(KvDisk, a_new_writer_is_refused_while_too_many_have_values) {
   const auto kept = std::make_shared<KvToKeep>();

@@ -70,9 +70,9 @@ bool may_lead(const component::Context& context, const Lead& lead) {
 
 // ---- commands of this node's application ----
 
-std::optional<Error> Leaders::fault_of(const Context& context, const TakeLead& lead) const {
-  if (auto fault = fault_of_leader_name(lead.name)) return fault;
-  if (auto fault = fault_of_leader_address(lead.address)) return fault;
+std::optional<Error> Leaders::validate_lead(const Context& context, const TakeLead& lead) const {
+  if (auto error = fault_of_leader_name(lead.name)) return error;
+  if (auto error = fault_of_leader_address(lead.address)) return error;
   if (lead.epoch == 0 || lead.epoch > kEpochMax) {
     return Error{Errc::invalid_argument, "the epoch " + std::to_string(lead.epoch) + " is out of range",
                  "use 1 to " + std::to_string(kEpochMax) + "; it must rise with each election"};
@@ -83,8 +83,8 @@ std::optional<Error> Leaders::fault_of(const Context& context, const TakeLead& l
   }
   const auto line = known_.find(lead.name);
   if (line == known_.end()) {
-    const auto led =
-        static_cast<std::size_t>(std::ranges::count_if(known_, [](const Line& one) { return one.second.leads(); }));
+    const auto led = static_cast<std::size_t>(
+        std::ranges::count_if(known_, [](const Line& entry) { return entry.second.leads(); }));
     if (led < kLeadersMax) return std::nullopt;
     return Error{Errc::wrong_state, std::to_string(led) + " names are led already",
                  "end a leadership that is no longer needed; `hearsay leader` shows all"};
@@ -107,7 +107,7 @@ std::optional<Error> Leaders::fault_of(const Context& context, const TakeLead& l
 }
 
 void Leaders::on_command(Context& context, CommandId id, const TakeLead& lead) {
-  if (auto fault = fault_of(context, lead)) return refuse(context, id, *std::move(fault));
+  if (auto error = validate_lead(context, lead)) return refuse(context, id, *std::move(error));
   const Time from = lead.from == Time{} ? context.now.steady : lead.from;
   const Time until = lead.lasts == Duration{} ? kNever : later(from, lead.lasts);
   if (until <= context.now.steady) {
@@ -219,53 +219,67 @@ void Leaders::take(Context& context, const Lead& news, bool rumor, std::uint64_t
   auto line = known_.find(news.name);
   const bool is_new = line == known_.end();
   if (is_new) {
-    // A rumor does not say when a leadership has ended. If it could displace another ended one, the rumors of the
-    // two would take turns for ever. A comparison brings it with its time.
-    const bool leads = !news.resigned && news.state == Lead::State::leads &&
-                       is_present(context, context.members.find(news.member));
-    if (rumor && !leads && news.member != self_ && known_.size() >= kLeaderNamesKept) return;
-    if (!make_room(news.epoch, ended_ms)) {
-      if (ended_ms == 0) context.counters.add(Count::dropped_leaders);
-      return;
-    }
+    if (!admit_name(context, news, rumor, ended_ms)) return;
     line = known_.emplace(std::string(news.name), Known{}).first;
   }
   Known& known = line->second;
   const Lead before = lead_of(line->first, known);
   const bool newer = before < news;
+  // Two addresses for one epoch and version are a conflict. The loser is shown as the rival until the next epoch.
   const bool same_epoch = before.epoch == news.epoch;
   std::string rival = same_epoch ? known.rival : "";
   if (same_epoch && before.version == news.version && before.address != news.address)
     rival = newer ? before.address : news.address;
+  // All nodes keep the latest end of an entry, so that they forget the same names.
   if (newer) known.ended_ms = ended_ms;
   if (before == news && known.ended_ms != 0) known.ended_ms = std::max(known.ended_ms, ended_ms);
   if (!newer && rival == known.rival) return;
   if (!rival.empty() && rival != known.rival) ++conflicts_;
   if (newer) {
     if (!is_new) hash_ -= hash_of(message_of(before));
-    eager_ = kEagerMax;
-    tick_ = std::min(tick_, context.after(kEagerCompare));
-    known.epoch = news.epoch;
-    known.resigned = news.resigned;
-    known.version = news.version;
-    known.state = news.state;
-    known.address = std::string(news.address);
-    known.member = std::string(news.member);
-    known.proof = std::string(news.proof);
-    known.present = is_author_present(context, *line);
-    const Bytes message = message_of(lead_of(line->first, known));
-    hash_ += hash_of(message);
     // If an entry came on a stream, other nodes on our side of a partition may lack it, so we gossip it. A new node
     // does not, unless it has a zone: the whole zone may have restarted.
-    const bool ours = known.member == self_;
-    const bool is_accepted_as_rumor = may_lead(context, news);
-    if (is_accepted_as_rumor &&
-        (ours || ((rumor || !is_new || context.members.zones().is_on()) && tells_on(context))))
-      context.rumors.push(broadcast::RumorClass::urgent, broadcast::Audience::hearsay, line->first, message);
+    const bool others_may_lack_it = rumor || !is_new || context.members.zones().is_on();
+    store_and_spread(context, *line, news, others_may_lack_it);
   }
   known.rival = std::move(rival);
   uphold(context, line->first);
   tell_application(context, *line);
+}
+
+// Whether a name that is new here is kept. Another one may be forgotten to make room for it.
+bool Leaders::admit_name(Context& context, const wire::Lead& news, bool rumor, std::uint64_t ended_ms) {
+  // A rumor does not say when a leadership has ended. If it could displace another ended one, the rumors of the
+  // two would take turns for ever. A comparison brings it with its time.
+  const bool leads =
+      !news.resigned && news.state == Lead::State::leads && is_present(context, context.members.find(news.member));
+  if (rumor && !leads && news.member != self_ && known_.size() >= kLeaderNamesKept) return false;
+  if (!make_room(news.epoch, ended_ms)) {
+    if (ended_ms == 0) context.counters.add(Count::dropped_leaders);
+    return false;
+  }
+  return true;
+}
+
+// REQUIRES: the line's former entry has been taken out of hash_.
+void Leaders::store_and_spread(Context& context, Line& line, const wire::Lead& news, bool others_may_lack_it) {
+  Known& known = line.second;
+  eager_ = kEagerMax;
+  tick_ = std::min(tick_, context.after(kEagerCompare));
+  known.epoch = news.epoch;
+  known.resigned = news.resigned;
+  known.version = news.version;
+  known.state = news.state;
+  known.address = std::string(news.address);
+  known.member = std::string(news.member);
+  known.proof = std::string(news.proof);
+  known.present = is_author_present(context, line);
+  const Bytes message = message_of(lead_of(line.first, known));
+  hash_ += hash_of(message);
+  const bool ours = known.member == self_;
+  const bool is_accepted_as_rumor = may_lead(context, news);
+  if (is_accepted_as_rumor && (ours || (others_may_lack_it && tells_on(context))))
+    context.rumors.push(broadcast::RumorClass::urgent, broadcast::Audience::hearsay, line.first, message);
 }
 
 bool Leaders::is_permitted(Context& context, const Origin& origin, Lead news) const {
@@ -405,7 +419,8 @@ void Leaders::tell_hash(Context& context, MemberId peer) {
 
 void Leaders::exchange(Context& context, MemberId peer) {
   const Address& place = context.members.address(peer);
-  const bool asked = std::ranges::any_of(exchanges_, [&](const auto& one) { return same_ip(one.second, place); });
+  const bool asked =
+      std::ranges::any_of(exchanges_, [&](const auto& exchange) { return same_ip(exchange.second, place); });
   const bool again = same_ip(last_asked_, place) && context.now.steady < exchange_after_;
   if (asked || again || exchanges_.size() >= kLeadersExchangesMax) return;
   last_asked_ = place;

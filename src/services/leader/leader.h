@@ -55,6 +55,7 @@ class Leaders final : public Service {
   void on_stream_end(Context& context, StreamId stream, const std::string& why) override;
   void compare_with(Context& context, MemberId peer) override;
   Copy copy_from(Context& context, MemberId peer) override;
+  void forget_copy() override { last_copy_ = {}; }
   void on_zone_changed(Context& context) override;
   void on_identities_changed(Context& context) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
@@ -96,9 +97,11 @@ class Leaders final : public Service {
   };
 
   // Why this declaration is refused; none: it is accepted.
-  std::optional<Error> fault_of(const Context& context, const TakeLead& lead) const;
+  std::optional<Error> validate_lead(const Context& context, const TakeLead& lead) const;
   // Handles an entry from any node. `rumor`: others may not have received it. `ended_ms`: as the sender says.
   void take(Context& context, const wire::Lead& news, bool rumor, std::uint64_t ended_ms = 0);
+  bool admit_name(Context& context, const wire::Lead& news, bool rumor, std::uint64_t ended_ms);
+  void store_and_spread(Context& context, Line& line, const wire::Lead& news, bool others_may_lack_it);
   // Makes room for a new name. False: it would be the first to be forgotten, or all others have leaders.
   bool make_room(std::uint64_t epoch, std::uint64_t ended_ms);
   // False: the cluster has identities, and the entry is not signed by a member that may lead this name, or could.

@@ -195,9 +195,9 @@ TEST_F(LeadersTest, strangers_and_absurd_epochs_are_not_heard) {
 TEST_F(LeadersTest, so_many_names_are_led_and_no_more) {
   for (std::size_t i = 0; i < wire::LeaderNews::kLeadsMax; ++i) {
     const std::string name = "name" + std::to_string(i);
-    wire::Lead one = lead(1, "a:1", "n2");
-    one.name = name;
-    hear(one);
+    wire::Lead claim = lead(1, "a:1", "n2");
+    claim.name = name;
+    hear(claim);
   }
   hear(lead(1, "a:1", "n2"));
   EXPECT_EQ(counters[Count::dropped_leaders], 1u);

@@ -150,8 +150,8 @@ void Queries::tell_time(Context& context, const wire::Query& query) {
 }
 
 const Queries::Heard* Queries::find(const Asker& asker) const {
-  const auto found = std::ranges::find_if(heard_, [&](const auto& one) {
-    return one.second.asker.id == asker.id && one.second.asker.name == asker.name;
+  const auto found = std::ranges::find_if(heard_, [&](const auto& entry) {
+    return entry.second.asker.id == asker.id && entry.second.asker.name == asker.name;
   });
   return found == heard_.end() ? nullptr : &found->second;
 }
@@ -159,7 +159,7 @@ const Queries::Heard* Queries::find(const Asker& asker) const {
 Queries::Heard Queries::take(Context& context, const Asker& asker, const wire::Query& query, bool on_streams) {
   const std::uint64_t ticket = ++tickets_;
   if (heard_.size() >= kHeardMax) {
-    const auto closed = std::ranges::find_if(heard_, [](const auto& one) { return !one.second.is_open; });
+    const auto closed = std::ranges::find_if(heard_, [](const auto& entry) { return !entry.second.is_open; });
     if (closed != heard_.end()) heard_.erase(closed);
   }
   const bool full = heard_.size() >= kHeardMax;
@@ -236,7 +236,7 @@ void Queries::on_command(Context& context, CommandId id, const Query& query) {
 void Queries::on_command(Context& context, CommandId id, const TakeQueries& command) {
   for (const std::string& name : command.names) {
     if (name == "*") continue;
-    if (auto fault = fault_of_query_name(name)) return refuse(context, id, *std::move(fault));
+    if (auto error = fault_of_query_name(name)) return refuse(context, id, *std::move(error));
   }
   // The agent takes a query of hearsay's own (docs/decisions/0052). That list is replaced apart from the other.
   const bool own = !command.names.empty() && std::ranges::all_of(command.names, is_hearsays_own);
@@ -310,8 +310,8 @@ Bytes Queries::begin(Context& context, wire::Query& query) {
 void Queries::on_time(Context& context) {
   if (context.now.steady >= forget_) {
     forget_ = kNever;
-    std::erase_if(heard_, [&](const auto& one) {
-      const Heard& heard = one.second;
+    std::erase_if(heard_, [&](const auto& entry) {
+      const Heard& heard = entry.second;
       if (context.now.steady < heard.asker.deadline) {
         forget_ = std::min(forget_, heard.asker.deadline);
         return false;

@@ -57,15 +57,15 @@ void Rounds::Round::said(Said& of, Said now) {
   of = now;
 }
 
-std::optional<Error> Rounds::fault_of(const Context& context, const Query& query) const {
-  if (auto fault = fault_of_query_name(query.name); fault && !(query.acks && query.name == kPingQuery))
-    return fault;
+std::optional<Error> Rounds::validate_query(const Context& context, const Query& query) const {
+  if (auto error = fault_of_query_name(query.name); error && !(query.acks && query.name == kPingQuery))
+    return error;
   if (query.relays > kRelaysMax)
     return wrong("answers shall come through " + std::to_string(query.relays) + " members", "use 0 to 5");
   if (query.timeout < Duration{} || query.timeout > kQueryTimeoutMax ||
       (query.timeout > Duration{} && query.timeout < std::chrono::milliseconds(1)))
     return wrong("the timeout is out of range", "use 1 ms to 10 minutes, or none");
-  if (auto fault = hearsay::fault_of(query.enough)) return fault;
+  if (auto error = hearsay::fault_of(query.enough)) return error;
   if (query.tags.size() > wire::kTagFiltersMax)
     return wrong("it filters by " + std::to_string(query.tags.size()) + " tags", "use at most 8");
   for (const auto& [tag, expression] : query.tags) {
@@ -88,8 +88,8 @@ std::optional<Error> Rounds::fault_of(const Context& context, const Query& query
 }
 
 std::optional<Rounds::Begun> Rounds::begin(Context& context, CommandId command, const Query& query) {
-  if (auto fault = fault_of(context, query)) {
-    refuse(context, command, *std::move(fault));
+  if (auto error = validate_query(context, query)) {
+    refuse(context, command, *std::move(error));
     return std::nullopt;
   }
   Round round{command, query, {}, static_cast<std::uint32_t>(rng_.bounded(std::uint64_t{1} << 31))};
@@ -111,8 +111,8 @@ std::optional<Rounds::Begun> Rounds::begin(Context& context, CommandId command, 
   round.open = round.members.size();
   round.began = round.again = context.now.steady;
   if (query.nodes.empty() || round.members.size() > kQueryStreamsMax || !all_ours || round.is_ping()) {
-    if (auto fault = gossip(context, round)) {
-      refuse(context, command, *std::move(fault));
+    if (auto error = gossip(context, round)) {
+      refuse(context, command, *std::move(error));
       return std::nullopt;
     }
     // A ping is to show which members gossip reaches.
@@ -130,7 +130,7 @@ std::optional<Rounds::Begun> Rounds::begin(Context& context, CommandId command, 
 }
 
 std::optional<Error> Rounds::gossip(Context& context, Round& round) {
-  if (auto fault = too_much_news(context)) return fault;
+  if (auto error = too_much_news(context)) return error;
   const std::vector<Bytes> filters = filters_of(round.query);
   wire::Query message = message_of(round.query, filters, round.id, round.query.timeout);
   const Bytes bytes = queries_->begin(context, message);
@@ -191,8 +191,9 @@ bool Rounds::withdraw(CommandId command) {
 }
 
 bool Rounds::on_response(Context& context, const Origin& origin, const wire::QueryResponse& response) {
-  const auto round = std::ranges::find_if(
-      rounds_, [&](const Round& one) { return one.id == response.id && response.time <= one.time; });
+  const auto round = std::ranges::find_if(rounds_, [&](const Round& candidate) {
+    return candidate.id == response.id && response.time <= candidate.time;
+  });
   if (round == rounds_.end()) return false;
   const auto member = round->members.find(response.from);
   if (member == round->members.end()) {

@@ -77,7 +77,7 @@ class Rounds {
       archive(command, time, id, deadline, again, open);
     }
   };
-  std::optional<Error> fault_of(const component::Context& context, const Query& query) const;
+  std::optional<Error> validate_query(const component::Context& context, const Query& query) const;
   // Gossips the query.
   std::optional<Error> gossip(component::Context& context, Round& round);
   void ask_straight(component::Context& context, Round& round);

@@ -92,6 +92,8 @@ void Readiness::on_time(Context& context) {
 void Readiness::continue_copy(Context& context) {
   if (!may_give(context, peer_)) {
     has_failed_ = has_failed_ || (context.members.contains(peer_) && !context.members.row(peer_).is_plain);
+    // A peer that is complete now may have been empty when one of the services last copied from it.
+    if (picks_ > 0) registry_->forget_copies();
     peer_ = pick_peer(context);
     picked_at_ = context.now.steady;
   }
@@ -107,28 +109,39 @@ void Readiness::continue_copy(Context& context) {
     case Copy::complete:
       return enter(context, Stage::ready);
     case Copy::partial:
+      // It has found its seed, and is the one to tell whether that is new, too. Two members cannot wait for each
+      // other, because each only waits for one that found its seed later.
+      if (peer_ == seeker_) return on_failed_copy(context);
       partial_.push_back(std::exchange(peer_, {}));
       if (partial_.size() < kPartialCopiesMin) return;
       due_ = context.after(kPauseAfterFailure);
       return on_no_copy(context);
     case Copy::refused:
       // What this node still refuses after some tries, it would not list later either.
-      if (is_in_background() || context.now.steady - since_ >= kRetryCopyFor) return enter(context, Stage::ready);
+      // The time counts for this peer, because the cluster's members may have become known only just now.
+      if (context.now.steady - picked_at_ >= kRetryCopyFor) return enter(context, Stage::ready);
       due_ = context.after(kPauseAfterFailure);
       return;
+    case Copy::lacks_seed:
+      if (!component::has_restarted(context)) seeker_ = peer_;
+      return on_failed_copy(context);
     case Copy::failed:
-      peer_ = {};
-      has_failed_ = true;
-      due_ = context.after(kPauseAfterFailure);
-      return on_no_copy(context);
+      return on_failed_copy(context);
   }
+}
+
+void Readiness::on_failed_copy(Context& context) {
+  peer_ = {};
+  has_failed_ = true;
+  due_ = context.after(kPauseAfterFailure);
+  on_no_copy(context);
 }
 
 // New members that have only found each other look like a new cluster. But one of them may still be trying the
 // seed that leads to the old one.
 void Readiness::on_all_asked(Context& context) {
-  const bool has_run_before = context.config.first_incarnation > Config{}.first_incarnation;
-  if (partial_.empty() || has_run_before || is_in_background() || context.now.steady - since_ >= kRetryCopyFor)
+  if (partial_.empty() || component::has_restarted(context) || is_in_background() ||
+      context.now.steady - since_ >= kRetryCopyFor)
     return enter(context, Stage::ready);
   partial_.clear();
   due_ = context.after(kPauseAfterFailure);
@@ -150,7 +163,9 @@ bool Readiness::has_only_ephemeral_sources(const Context& context) const {
 }
 
 bool Readiness::awaits_older_members(const Context& context) const {
-  return has_only_ephemeral_sources(context) || (!partial_.empty() && lacks_seed(context));
+  // However many new members have joined one that lacks its seed, they are no new cluster.
+  const bool is_seed_sought = lacks_seed(context) || may_give(context, seeker_);
+  return has_only_ephemeral_sources(context) || (!partial_.empty() && is_seed_sought);
 }
 
 void Readiness::on_no_copy(Context& context) {
@@ -191,6 +206,7 @@ MemberId Readiness::pick_peer(const Context& context) {
   for (const std::string& seed : context.config.contact.seeds) {
     if (const auto address = parse_address(seed)) seeds.push_back(*address);
   }
+  if (may_give(context, seeker_)) seeds.push_back(members.address(seeker_));
   const auto is_seed = [&](MemberId id, const table::Row&) {
     return may_give(context, id) &&
            std::ranges::any_of(seeds, [&](const Address& seed) { return same_ip(seed, members.address(id)); });
@@ -208,6 +224,7 @@ MemberId Readiness::pick_peer(const Context& context) {
 void Readiness::hash(component::HashArchive& archive) {
   if (stage_ == Stage::unasked) return;
   archive(rng_, stage_, since_, due_, commands_, peer_, picked_at_, picks_, partial_, has_failed_, introducer_);
+  if (seeker_.valid()) archive(seeker_);
 }
 
 }  // namespace hearsay::services

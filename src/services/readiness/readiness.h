@@ -41,6 +41,7 @@ class Readiness final : public Service {
   bool is_awaited() const { return stage_ == Stage::seeking || stage_ == Stage::copying; }
   void enter(Context& context, Stage stage);
   void continue_copy(Context& context);
+  void on_failed_copy(Context& context);
   // No transfer is possible now, or one has failed.
   void on_no_copy(Context& context);
   // No member is left that could give a complete copy.
@@ -61,6 +62,7 @@ class Readiness final : public Service {
   Time due_ = kNever;
   std::vector<CommandId> commands_;
   MemberId peer_;
+  MemberId seeker_;  // the last peer that lacked its seed
   Time picked_at_{};
   unsigned picks_ = 0;
   bool has_failed_ = false;

@@ -43,17 +43,18 @@ class FirstCopy : public testing::TestWithParam<Family> {
     return node.read(ReadKv{"limit"}) && node.read(ReadLeader{"jobs"}) && state && !state->items.empty();
   }
   // Whether the nodes from `first` on become ready, and each only when it has everything.
-  bool become_ready_with_all(std::size_t first) {
+  testing::AssertionResult become_ready_with_all(std::size_t first) {
     for (int step = 0; step < 1000; ++step) {
       bool are_ready = true;
       for (std::size_t number = first; number < nodes_; ++number) {
-        if (is_ready(number) && !has_all(number)) return false;
+        if (is_ready(number) && !has_all(number))
+          return testing::AssertionFailure() << number << " is ready too early, at step " << step;
         are_ready = are_ready && is_ready(number);
       }
-      if (are_ready) return true;
+      if (are_ready) return testing::AssertionSuccess();
       link.pass(std::chrono::milliseconds(10));
     }
-    return false;
+    return testing::AssertionFailure() << "some are not ready";
   }
 
   tests::Link link;
@@ -103,6 +104,16 @@ TEST_P(FirstCopy, new_members_are_no_new_cluster_while_one_of_them_has_reached_n
     EXPECT_TRUE(has_ended(number));
     EXPECT_EQ(state_of(number), CopyState::failing) << number;
   }
+  link.mend(0);
+  link.join(1, 1);
+  EXPECT_TRUE(become_ready_with_all(1));
+}
+
+TEST_P(FirstCopy, a_crowd_is_no_new_cluster_while_the_member_that_it_joined_has_reached_no_seed) {
+  link.cut(0);
+  for (int i = 1; i <= 14; ++i) start("10.0.0." + std::to_string(std::min(i, 2)));
+  link.pass(std::chrono::seconds(30));
+  for (std::size_t number = 1; number <= 14; ++number) EXPECT_FALSE(is_ready(number)) << number;
   link.mend(0);
   link.join(1, 1);
   EXPECT_TRUE(become_ready_with_all(1));

@@ -81,7 +81,7 @@ std::uint32_t ring_hash(std::string_view key) {
 std::uint32_t slot_of(std::uint32_t hash, std::uint32_t slots) { return hash >> (32 - std::countr_zero(slots)); }
 
 RingMap::RingMap(MemberList members, const RingOptions& options, const RingMap& before) {
-  if (const auto fault = fault_of(options)) throw_no_value(*fault);
+  if (const auto error = fault_of(options)) throw_no_value(*error);
   layout_ = std::make_shared<const ring::Layout>(std::move(members), options, before.layout_.get());
 }
 

@@ -77,16 +77,19 @@ struct Place {
 std::vector<std::string> expected(const std::vector<Member>& all, std::uint32_t hash, const RingOptions& options) {
   std::vector<std::pair<std::uint32_t, std::string>> ring;
   std::map<std::string, Place> places;
-  for (const Member& one : all) {
-    if (one.status == Status::left || one.status == Status::leaving || one.status == Status::failed) continue;
-    const auto tag = [&](const char* key) { return one.tags.contains(key) ? one.tags.at(key) : std::string(); };
+  for (const Member& member : all) {
+    if (member.status == Status::left || member.status == Status::leaving || member.status == Status::failed)
+      continue;
+    const auto tag = [&](const char* key) {
+      return member.tags.contains(key) ? member.tags.at(key) : std::string();
+    };
     const std::string weight = tag("ring.weight");
     const auto count =
         weight.empty() ? options.tokens : options.tokens * static_cast<std::uint32_t>(std::stoi(weight));
     if (count == 0) continue;
-    places[one.name] = {tag("zone"), tag("rack")};
-    const ring::Tokens tokens({{one.name, count, {}}}, 0);
-    for (std::size_t i = 0; i < count; ++i) ring.emplace_back(tokens.last(i), one.name);
+    places[member.name] = {tag("zone"), tag("rack")};
+    const ring::Tokens tokens({{member.name, count, {}}}, 0);
+    for (std::size_t i = 0; i < count; ++i) ring.emplace_back(tokens.last(i), member.name);
   }
   std::ranges::sort(ring);
   if (options.slots > 0) hash &= ~(0xffffffffu / options.slots);
@@ -358,15 +361,15 @@ TEST(RingMap, only_members_with_the_wanted_tags_take_part) {
   EXPECT_EQ(map.shares().size(), 2u);
 }
 
-TEST(RingOptions, faults_have_a_cause_and_a_cure) {
+TEST(RingOptions, errors_have_a_cause_and_a_cure) {
   EXPECT_FALSE(fault_of(RingOptions{}));
   for (const RingOptions& bad : {RingOptions{.replicas = 0}, RingOptions{.replicas = 17}, RingOptions{.tokens = 0},
                                  RingOptions{.tokens = 5000}, RingOptions{.slots = 1}, RingOptions{.slots = 1000},
                                  RingOptions{.slots = 131072}}) {
-    const auto fault = fault_of(bad);
-    ASSERT_TRUE(fault);
-    EXPECT_THAT(fault->cause, HasSubstr("cannot be had"));
-    EXPECT_THAT(fault->cure, HasSubstr("choose"));
+    const auto error = fault_of(bad);
+    ASSERT_TRUE(error);
+    EXPECT_THAT(error->cause, HasSubstr("cannot be had"));
+    EXPECT_THAT(error->cure, HasSubstr("choose"));
     EXPECT_THROW(RingMap(members(1), bad), NoValue);
   }
 }

@@ -29,6 +29,7 @@ struct Participant {
   bool has_left = false;      // it has left the cluster, or is forgotten
   bool is_replaced = false;   // it is down, and a new member has come since
   bool is_barred = false;     // its role does not allow it to take part
+  bool is_ephemeral = false;
 
   bool is_up() const { return presence == Presence::up; }
   bool may_be_up() const { return is_up() || presence == Presence::unsure; }
@@ -72,6 +73,8 @@ struct Facts {
   bool knows_fleet = true;
   bool misses_members = false;        // by its own count, and not only by that of a member that it has joined
   std::vector<std::string> missed{};  // until then: those members, as far as they have been declared failed
+  std::vector<std::string> missed_ephemeral{};  // the part of them that only the last run has known
+  bool lacks_former = false;                    // an ephemeral participant of the last run has not reported yet
   // The present version has no plan here, and is older than this node's run. So members that were left alone may
   // have tried it, and died of it.
   bool awaits_reports = false;         // some members may yet turn out to be such ones

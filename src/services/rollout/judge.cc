@@ -74,6 +74,7 @@ class Judge {
     if (!run_.halt || run_.orders.is_aborted) return say(State::aborted, "an operator has stopped it");
     if (!is_late_) out_.stage = run_.halt->stage;
     out_.stages = std::max(out_.stages, out_.stage);
+    out_.is_restored_in_part = run_.halt->is_partial;
     say(State::halted, run_.halt->failure);
   }
 
@@ -270,40 +271,48 @@ class Judge {
 
   // Two different views of a stage cannot both have a majority. If exactly half of the members are up, all must
   // agree.
-  bool is_stage_confirmed() const {
+  bool is_stage_confirmed() const { return is_confirmed_by(queue_.counted) && is_confirmed_by(queue_.planned); }
+
+  bool is_confirmed_by(const std::vector<std::string>& names) const {
     const auto confirms = [this](const std::string& name) {
       const Participant& member = facts_.member(name);
       return member.is_up() && (member.report.format < kReportFormat ||
                                 std::ranges::count(member.report.confirms, verdict_.stage_id) > 0);
     };
-    const auto count = static_cast<std::size_t>(std::ranges::count_if(queue_.counted, confirms));
-    return 2 * count > queue_.counted.size() || count == queue_.reachable;
+    const auto count = static_cast<std::size_t>(std::ranges::count_if(names, confirms));
+    return 2 * count > names.size() || count == count_up(names, facts_);
   }
 
   // ---- what it waits for ----
 
   bool is_isolated() const { return !facts_.knows_fleet && !run_.orders.is_at_once; }
   void describe_isolation() {
-    if (!facts_.misses_members)
+    if (!facts_.misses_members) {
+      const auto misses = [](const auto& entry) { return entry.second.report.misses_members; };
+      const auto found = std::ranges::find_if(facts_.members, misses);
+      const std::string where = found == facts_.members.end() ? "there" : "on " + found->first;
       return block(Cause::too_few_members,
-                   "this agent has joined members that miss half of their cluster or more; see the status there, "
-                   "or use `hearsay force-leave` if they are gone");
+                   "this agent has joined members that miss half of their cluster or more; see the status " +
+                       where + ", or use `hearsay force-leave` if they are gone");
+    }
     const std::string names = facts_.missed.empty() ? "" : " (" + base::listed(facts_.missed) + ")";
-    block(Cause::too_few_members,
-          "since its start, this agent misses half of its cluster or more" + names +
-              "; use `hearsay force-leave` or `hearsay rollout skip` for members that are gone");
+    block(Cause::too_few_members, "since its start, this agent misses half of its cluster or more" + names +
+                                      "; it may be cut off, so use `hearsay rollout skip` or `hearsay force-leave` "
+                                      "only for members that are gone");
   }
 
   void describe_missing_share() {
     if (queue_.counted.empty())
       return block(Cause::too_few_members,
                    "no member is left that could try the version; they have gone, or its --where excludes them");
-    std::vector<std::string> missing = queue_.counted;
+    const bool lacks_planned = have_share(queue_.counted, facts_);
+    const std::vector<std::string>& names = lacks_planned ? queue_.planned : queue_.counted;
+    const std::size_t needed = std::max((names.size() + 1) / 2, count_up(names, facts_) + 1);
+    std::vector<std::string> missing = names;
     std::erase_if(missing, [this](const std::string& name) { return facts_.member(name).is_up(); });
-    block(Cause::too_few_members,
-          "it needs " + std::to_string(std::max(queue_.needed(), queue_.reachable + 1)) + " of " +
-              std::to_string(queue_.counted.size()) +
-              " members, but these are down, cut off or without a sync: " + base::listed(missing));
+    block(Cause::too_few_members, "it needs " + std::to_string(needed) + " of " + std::to_string(names.size()) +
+                                      (lacks_planned ? " members that were there during the stages" : " members") +
+                                      ", but these are down, cut off or without a sync: " + base::listed(missing));
   }
 
   void describe_stage(const std::vector<std::string>& open) {

@@ -207,6 +207,26 @@ TEST_F(RolloutJudge, late_members_take_turns_and_can_halt_it) {
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
 }
 
+TEST_F(RolloutJudge, members_that_return_behind_a_partition_make_no_majority_there) {
+  facts.present.plan->order = {"a", "b", "c"};
+  finish("abc");
+  set("ab", Presence::down);
+  EXPECT_EQ(allowed(), "");
+  EXPECT_EQ(verdict().rollout.reason,
+            "late members catch up; it needs 2 of 3 members that were there during the stages, but these are down, "
+            "cut off or without a sync: a, b");
+
+  // The returning members have no reports of the two, so they must ask the third.
+  facts.members.erase("a");
+  facts.members.erase("b");
+  facts.members.at("d").report.trial = facts.good.trial();
+  set("d", Phase::announced);
+  confirm("def");
+  EXPECT_FALSE(verdict().is_confirmed);
+  confirm("c");
+  EXPECT_TRUE(verdict().is_confirmed);
+}
+
 TEST_F(RolloutJudge, a_plan_spreads_over_zones_and_leaves_out_those_that_were_down) {
   facts.members.at("a").zone = "1";
   facts.members.at("b").zone = "2";

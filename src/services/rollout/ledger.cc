@@ -5,12 +5,10 @@
 #include "hearsay/kv_signed.h"
 #include "services/kv/questions.h"
 #include "services/rollout/plan.h"
+#include "services/rollout_keys.h"
 
 namespace hearsay::services::rollout {
 namespace {
-
-// It stands before a signed value in the copy, where the signature does not fit the key.
-constexpr char kEscape = '=';
 
 // Without its members, which may be many.
 Plan head_of_plan(const KvEntry& plan) {
@@ -65,17 +63,17 @@ Ledger::Values Ledger::values_under(const std::string& prefix) const {
   Values values;
   std::size_t bytes = 0;
   const std::size_t name_max = kKvKeyBytesMax - key("good/").size();
-  for (auto page = read(ListKv{prefix}); !page.empty() && values.fault.empty();
+  for (auto page = read(ListKv{prefix}); !page.empty() && values.error.empty();
        page = read(ListKv{prefix, page.back().key})) {
     for (KvEntry& entry : page) {
       if (prefix == prefix_) bytes += entry.value.size();
       if (entry.key.size() - prefix.size() > name_max)
-        values.fault = "a key is too long for a rollout: " + entry.key;
+        values.error = "a key is too long for a rollout: " + entry.key;
       values.latest = std::max(values.latest, entry.version);
       values.all.emplace_hint(values.all.end(), entry.key.substr(prefix.size()), std::move(entry.value));
     }
     if (bytes > kRolloutBytesMax || values.all.size() > kRolloutKeysMax)
-      values.fault = "the prefix has more than " + std::to_string(kRolloutKeysMax) + " keys or " +
+      values.error = "the prefix has more than " + std::to_string(kRolloutKeysMax) + " keys or " +
                      std::to_string(kRolloutBytesMax >> 20) + " MiB";
   }
   return values;
@@ -84,7 +82,7 @@ Ledger::Values Ledger::values_under(const std::string& prefix) const {
 Ledger::Values Ledger::good() const {
   Values values;
   for (auto& [name, value] : values_under(key("good/")).all) {
-    if (value.starts_with(kEscape)) value.erase(0, 1);
+    unescape_copy(value);
     const auto parts = read_signed(value);
     const std::string plain(parts ? parts->value : value);
     const auto now = read(ReadKv{prefix_ + name});
@@ -95,20 +93,20 @@ Ledger::Values Ledger::good() const {
 
 bool Ledger::overlaps_any_rollout() const {
   const auto has_records = [this](const std::string& below) {
-    return !read(ListKv{.prefix = std::string(kRolloutKeyPrefix) + below, .most = 1, .values = false}).empty();
+    return !read(ListKv{.prefix = below, .most = 1, .values = false}).empty();
   };
   for (std::size_t slash = prefix_.find('/'); slash != std::string::npos; slash = prefix_.find('/', slash + 1)) {
-    if (has_records(prefix_.substr(0, slash + 1) + "//")) return true;
+    if (has_records(records_folder_of(prefix_.substr(0, slash + 1)))) return true;
   }
-  return has_records(prefix_);
+  return has_records(std::string(kRolloutKeyPrefix) + prefix_);
 }
 
 ReadRolloutVersion::Answer Ledger::last_good() const {
-  const auto last = record<Good>("last");
+  const auto last = record<GoodVersion>("last");
   for (const auto source : {&Ledger::present, &Ledger::good}) {
     Values values = (this->*source)();
     const bool is_good = last ? values.version() == last->version : !overlaps_any_rollout();
-    if (is_good && !values.all.empty() && values.fault.empty()) return std::move(values.all);
+    if (is_good && !values.all.empty() && values.error.empty()) return std::move(values.all);
   }
   return std::nullopt;
 }
@@ -155,7 +153,7 @@ std::set<std::string> Ledger::trials_of_other_runs(const Run& run, const KvVersi
 }
 
 void Ledger::read_records(Facts& facts, const KvVersion& written) const {
-  const Good good = record<Good>("last").value_or(Good{});
+  const GoodVersion good = record<GoodVersion>("last").value_or(GoodVersion{});
   facts.good = {good.version, good.run};
   facts.present.id = id_of({facts.present.version, good.run});
   facts.once_good.clear();
@@ -223,7 +221,7 @@ std::vector<KvChange> Ledger::copy_present() const {
   auto copies = values_under(key("good/")).all;
   for (const auto& entry : present().all) {
     std::string value = read(ReadKvSiblings{prefix_ + entry.first, true}).at(0).value;
-    if (value.starts_with(kEscape) || read_signed(value)) value.insert(value.begin(), kEscape);
+    escape_copy(value);
     if (const auto copy = copies.extract(entry.first); copy.empty() || copy.mapped() != value)
       changes.push_back({key("good/" + entry.first), std::move(value)});
   }
@@ -249,7 +247,7 @@ std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, cons
       if (run.plan)
         changes.push_back(
             {key("end/" + run.id), encode(End{run.orders.attempt, verdict.rollout.stage, "", run.version})});
-      changes.push_back({key("last"), encode(Good{run.version, run.id})});
+      changes.push_back({key("last"), encode(GoodVersion{run.version, run.id})});
       break;
   }
   return split_into_writes(std::move(changes));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "services/rollout/judge.h"
+#include "services/rollout_keys.h"
 #include "services/service.h"
 
 namespace hearsay::services::rollout {
@@ -16,7 +17,7 @@ class Ledger {
  public:
   Ledger(const ServiceRegistry& services, std::string prefix) : services_(services), prefix_(std::move(prefix)) {}
 
-  std::string key(const std::string& rest) const { return std::string(kRolloutKeyPrefix) + prefix_ + "//" + rest; }
+  std::string key(const std::string& rest) const { return records_folder_of(prefix_) + rest; }
 
   // Whether this is a value under the prefix, or one of its records.
   bool has_key(std::string_view name) const;
@@ -26,7 +27,7 @@ class Ledger {
   struct Values {
     std::map<std::string, std::string> all;  // by key without the prefix
     KvVersion latest;
-    std::string fault;  // they are beyond a limit
+    std::string error;  // they are beyond a limit
     std::string version() const { return version_of(all); }
   };
   Values present() const { return values_under(prefix_); }

@@ -81,6 +81,11 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
     if (member.is_up() && member.report.stages != stages) rollout.other_stages.push_back(name);
   }
   for (const std::string& name : queue.counted) add(name, 0);
+  // The cluster may have forgotten them, and then no other list tells a program whom to skip.
+  for (const std::string& name : facts.unheard) {
+    if (facts.member(name).is_known() || name == facts.writer) add(name, 0);
+  }
+  for (const std::string& name : facts.missed_ephemeral) add(name, 0);
   if (!verdict.lost.empty()) add(verdict.lost, 0);  // it holds up the rollout even after `force-leave`
   return rollout;
 }

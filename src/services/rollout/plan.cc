@@ -76,9 +76,16 @@ class Revision {
     constexpr Duration kMargin = std::chrono::seconds(2);
     // This node may have got the version late, after a partition.
     const Duration age = std::max(facts_.version_age, facts_.written_ago);
+    const std::set<std::string_view> placed(plan_.order.begin(), plan_.order.end());
     return static_cast<std::size_t>(std::ranges::count_if(queue_.counted, [&](const std::string& name) {
-      return facts_.member(name).is_up() && facts_.member(name).reporting_for > age + kMargin;
+      const Participant& member = facts_.member(name);
+      return member.is_up() && member.reporting_for > age + kMargin && was_in_first_edition(name, placed);
     }));
+  }
+
+  // Any other member may have come behind a partition. The first stage then had its majority without that one.
+  bool was_in_first_edition(const std::string& name, const std::set<std::string_view>& placed) const {
+    return !plan_.added.contains(name) && (plan_.absent.contains(name) || placed.contains(name));
   }
 
   void add_outsiders() {
@@ -88,6 +95,8 @@ class Revision {
     for (const std::string& name : queue_.counted) {
       if (placed.contains(name)) continue;
       const Participant& member = facts_.member(name);
+      if (queue_.passed == 0 && !plan_.absent.contains(name) && !plan_.gone.contains(name))
+        plan_.added.insert(name);
       if (!member.may_be_up()) plan_.absent.insert(name);
       if (!member.is_up() || !(has_room || is_trying(member.phase_in(trial_)))) continue;
       plan_.order.push_back(name);

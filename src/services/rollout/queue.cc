@@ -42,14 +42,21 @@ void arrange(Queue& queue, const Facts& facts, const Run& run, const std::string
   queue.passed = passed_ago.size();
   std::ranges::sort(passed_ago, std::greater());
   queue.stage_age = queue.stage() == 1 ? facts.version_age : passed_ago[queue.ends[queue.stage() - 2] - 1];
-  for (const std::string& name : queue.counted) {
-    if (facts.member(name).is_up()) ++queue.reachable;
-  }
-  queue.has_share =
-      queue.reachable >= queue.needed() && (2 * queue.reachable > queue.counted.size() || facts.sees_writer);
+  queue.reachable = count_up(queue.counted, facts);
+  queue.has_share = have_share(queue.counted, facts) && (queue.planned.empty() || have_share(queue.planned, facts));
 }
 
 }  // namespace
+
+std::size_t count_up(const std::vector<std::string>& names, const Facts& facts) {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(names, [&](const std::string& name) { return facts.member(name).is_up(); }));
+}
+
+bool have_share(const std::vector<std::string>& names, const Facts& facts) {
+  const std::size_t up = count_up(names, facts);
+  return 2 * up > names.size() || (up > 0 && 2 * up == names.size() && facts.sees_writer);
+}
 
 std::uint32_t Queue::stage_at(std::size_t place) const {
   const auto earlier = static_cast<std::size_t>(std::ranges::upper_bound(ends, place) - ends.begin());
@@ -104,6 +111,11 @@ Queue late_queue(const Facts& facts) {
     if (!member.may_be_up() || tries_another || report.is_new) continue;
     if (is_behind(report, facts) || (report.is_late && member.phase_in(trial) == Phase::passed))
       queue.order.push_back(name);
+  }
+  if (run.plan && !queue.order.empty()) {
+    std::set<std::string> in_plan = run.plan->absent;
+    in_plan.insert(run.plan->order.begin(), run.plan->order.end());
+    std::ranges::set_intersection(queue.counted, in_plan, std::back_inserter(queue.planned));
   }
   // One that cannot begin yet must not hold up the others.
   std::stable_partition(queue.order.begin(), queue.order.end(),

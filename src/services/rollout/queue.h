@@ -24,6 +24,9 @@ struct Queue {
   std::size_t reachable = 0;
   // Enough are up. Of two equal halves, that is only the one with the version's writer.
   bool has_share = false;
+  // Only for late members: those of `counted` that the version's plan has, too. They need the share among
+  // themselves as well, because members that return on both sides of a partition would give each side a majority.
+  std::vector<std::string> planned{};
 
   // From 1.
   std::uint32_t stage_at(std::size_t place) const;
@@ -38,6 +41,10 @@ struct Queue {
 Queue planned_queue(const Facts& facts);
 // The queue of those that lack the last good version, because they were skipped, away or not yet there.
 Queue late_queue(const Facts& facts);
+
+std::size_t count_up(const std::vector<std::string>& names, const Facts& facts);
+// See Queue::has_share.
+bool have_share(const std::vector<std::string>& names, const Facts& facts);
 
 // Whether this member must pass with the last good version before it may call that its fallback.
 bool is_behind(const Report& report, const Facts& facts);

@@ -8,6 +8,12 @@
 #include "wire/identity.h"
 
 namespace hearsay::services::rollout {
+namespace {
+
+// Released reports have no field for a failed rollback, so this is a part of their format and must not be reworded.
+constexpr const char* kFailedRollbackMark = "going back has failed, too: ";
+
+}  // namespace
 
 std::string version_of(const std::map<std::string, std::string>& values) {
   base::Hasher hasher;
@@ -22,6 +28,11 @@ std::string id_of(std::initializer_list<std::string_view> texts) {
   base::Hasher hasher;
   for (const std::string_view text : texts) hasher.add(text);
   return wire::id_text(hasher.value());
+}
+
+void note_failed_rollback(Report& report, const std::string& error) {
+  if (!report.note.starts_with(kFailedRollbackMark))
+    report.note = kFailedRollbackMark + error.substr(0, kReasonBytesMax / 2) + "; before: " + report.note;
 }
 
 const char* name_of(Phase phase) {
@@ -72,8 +83,9 @@ Record decode(std::string_view text) {
       if constexpr (std::is_same_v<T, std::string>) {
         value = given;
       } else if constexpr (std::is_same_v<T, Phase>) {
-        for (const Phase one : {Phase::announced, Phase::applying, Phase::soaking, Phase::passed, Phase::failed}) {
-          if (given == name_of(one)) value = one;
+        for (const Phase phase :
+             {Phase::announced, Phase::applying, Phase::soaking, Phase::passed, Phase::failed}) {
+          if (given == name_of(phase)) value = phase;
         }
       } else if constexpr (std::is_same_v<T, bool>) {
         value = given == "1";
@@ -89,8 +101,8 @@ Record decode(std::string_view text) {
 
 template std::string encode(Report);
 template Report decode(std::string_view);
-template std::string encode(Good);
-template Good decode(std::string_view);
+template std::string encode(GoodVersion);
+template GoodVersion decode(std::string_view);
 template std::string encode(Plan);
 template Plan decode(std::string_view);
 template std::string encode(Orders);

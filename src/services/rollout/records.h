@@ -105,11 +105,14 @@ struct Report {
   }
 };
 
+// Adds to the note that the member could not go back either. Only the first such error is kept.
+void note_failed_rollback(Report& report, const std::string& error);
+
 // Whether the others must hear this report. Each costs every member a rumor.
 bool is_news(const Report& published, Report present);
 
 // The last version that has passed all stages, and the run in which it did.
-struct Good {
+struct GoodVersion {
   std::string version{};
   std::string run{};
   void each(auto field) {
@@ -128,6 +131,7 @@ struct Plan {
   std::uint32_t interrupted = 0;   // how many of those ended while they tried the version
   std::uint32_t invited = 0;       // this many at its head had their turn before one that had passed was dropped
   std::uint64_t began_ms = 0;      // when it was first written, if it was written again
+  std::set<std::string> added{};   // the first edition lacked them, and they came before any member had passed
   bool operator==(const Plan&) const = default;
   void each(auto field) {
     field("version", version);
@@ -136,6 +140,7 @@ struct Plan {
     field("member", order);
     field("absent", absent);
     field("gone", gone);
+    field("added", added);
     field("invited", invited);
     field("interrupted", interrupted);
   }
@@ -165,6 +170,7 @@ struct End {
   std::string version{};
   std::string member{};        // that has halted it
   bool is_by_silence = false;  // that member went down, and has reported no failure
+  bool is_partial = false;     // a restore has written only a part of the version
   void each(auto field) {
     field("attempt", attempt);
     field("stage", stage);
@@ -172,6 +178,7 @@ struct End {
     field("version", version);
     field("member", member);
     field("silent", is_by_silence);
+    field("partial", is_partial);
   }
 };
 

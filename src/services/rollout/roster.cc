@@ -3,6 +3,9 @@
 
 #include <algorithm>
 
+#include "base/check.h"
+#include "membership/component/ephemeral.h"
+
 namespace hearsay::services::rollout {
 namespace {
 
@@ -67,8 +70,6 @@ std::vector<std::string> missed_members(const Context& context, const Facts& fac
   return names;
 }
 
-bool has_restarted(const Context& context) { return context.config.first_incarnation > Config{}.first_incarnation; }
-
 // A node that has restarted with its data directory knows whom it misses. So does a new one that lost the members
 // of its cluster soon after its join. If it has no records, it may only have been too late to get them.
 bool knows_whom_it_misses(const Context& context, const Facts& facts) {
@@ -77,17 +78,37 @@ bool knows_whom_it_misses(const Context& context, const Facts& facts) {
   const auto was_lost_early = [&](const std::string& name) {
     return members.row(members.find(name)).status_since - joined_at < kRemembered;
   };
-  return has_restarted(context) ||
+  return component::has_restarted(context) ||
          (facts.good.version.empty() && joined_at != kNever && std::ranges::any_of(facts.missed, was_lost_early));
+}
+
+// A peer that has not noticed a cut yet passes on the reports of some members behind it. Those must not stand for
+// the former participants whose reports are missing.
+bool may_be_behind_cut(const Context& context, const Facts& facts, const std::string& name) {
+  if (!facts.lacks_former || name == context.config.name) return false;
+  const table::MemberTable& members = context.members;
+  const MemberId id = members.find(name);
+  if (!id.valid()) return true;
+  const bool is_cut_noticed = context.now.steady - members.self_row().status_since >= kRemembered;
+  return is_seen(members, id) && members.row(id).last_contact == Time{} && !is_cut_noticed;
 }
 
 bool sees_most_members(const Context& context, const Facts& facts) {
   const table::MemberTable& members = context.members;
   std::size_t seen = 0;
   for (const MemberId id : members.order()) {
-    if (is_seen(members, id)) ++seen;
+    const std::string name(members.name(id));
+    // Members without a sync cannot outweigh those that are known to have had one.
+    const bool counts = !facts.lacks_former || facts.member(name).is_known();
+    if (counts && is_seen(members, id) && !may_be_behind_cut(context, facts, name)) ++seen;
   }
-  return seen > members.arrival().missed + facts.missed.size();
+  std::size_t missed = members.arrival().missed + facts.missed.size();
+  for (const auto& [name, member] : facts.members) {
+    if (member.is_known() && is_counted(member, {}) && !facts.is_skipped(name) &&
+        may_be_behind_cut(context, facts, name))
+      ++missed;
+  }
+  return seen > missed;
 }
 
 // The reports of members that are down do not reach a node that has restarted. It needs to see one member that
@@ -95,7 +116,8 @@ bool sees_most_members(const Context& context, const Facts& facts) {
 bool has_found_fleet(const Context& context, const Facts& facts) {
   if (facts.blocked_by == Rollout::Cause::incomplete) return false;
   const auto knows = [&](const auto& entry) {
-    return entry.first != context.config.name && entry.second.is_up() && !entry.second.report.is_isolated;
+    return entry.first != context.config.name && entry.second.is_up() && !entry.second.report.is_isolated &&
+           !may_be_behind_cut(context, facts, entry.first);
   };
   if (std::ranges::any_of(facts.members, knows)) return true;
   // It may have joined a remnant of the cluster, in this run or an earlier one. A new node has no count of its own,
@@ -103,7 +125,7 @@ bool has_found_fleet(const Context& context, const Facts& facts) {
   const auto misses = [&](const auto& entry) {
     const auto& [name, member] = entry;
     const bool is_believed =
-        member.is_up() || (!has_restarted(context) && std::ranges::count(facts.missed, name) > 0);
+        member.is_up() || (!component::has_restarted(context) && std::ranges::count(facts.missed, name) > 0);
     return name != context.config.name && member.report.misses_members && is_believed;
   };
   return !facts.misses_members && std::ranges::none_of(facts.members, misses);
@@ -137,6 +159,14 @@ void add_doubts_of_others(const Context& context, Facts& facts) {
   }
 }
 
+// A member that has left starts again without any former members, but with its keys. Then only the writer's name
+// shows that there is another part of the cluster.
+bool misses_writer(const Context& context, const Facts& facts) {
+  const bool is_on_its_own = component::has_restarted(context) && context.members.arrival().joined_at == kNever;
+  return is_on_its_own && !facts.writer.empty() && !context.members.find(facts.writer).valid() &&
+         !facts.is_skipped(facts.writer);
+}
+
 // Members that have shut down do not count towards the share. So the others may have had a plan of their own, which
 // the returning ones would repeat with a second first stage.
 void find_unheard_members(const Context& context, Facts& facts) {
@@ -148,8 +178,9 @@ void find_unheard_members(const Context& context, Facts& facts) {
   if (facts.present.plan || facts.is_present_good() || facts.written_ago <= uptime) return;
   const auto has_reported = [&](const std::string& name) { return facts.member(name).is_known(); };
   facts.unheard = missed_members(context, facts);
-  std::erase_if(facts.unheard, has_reported);
   facts.awaits_former = members.arrival().missed > 0;
+  if (!facts.awaits_former && misses_writer(context, facts)) facts.unheard.push_back(facts.writer);
+  std::erase_if(facts.unheard, has_reported);
   facts.awaits_reports = facts.awaits_former || (uptime < kReportWait && may_lack_reports(context, facts));
   facts.own_unheard = facts.unheard;
   facts.own_unheard.resize(std::min(facts.own_unheard.size(), kUnheardReportedMax));
@@ -204,12 +235,17 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
                        std::optional<Report> report) {
   if (!report && !facts.members.contains(name)) return;
   Participant& member = facts.members[name];
+  const bool was_up = member.is_up();
   if (!member.is_reporting) seen_[name].reporting_since = context.now.steady;
   member.is_reporting = report.has_value();
   if (report) {
     if (!member.is_known() || report->trial != member.report.trial || report->phase != member.report.phase)
       seen_[name].phase_at = context.now.steady;
     if (!member.is_known() && report->turns == 0) replace_one_that_is_down(facts);
+    // This changes only with a restart, and decoding the tags for each report would be slow.
+    if (const MemberId id = context.members.find(name); id.valid() && !was_up)
+      member.is_ephemeral = component::is_ephemeral(context.members, id);
+    if (!member.is_known() && member.is_ephemeral) former_->on_arrival(facts.prefix, name);
     // It may be back before anybody has missed it. It may have applied the version even if its last report was only
     // the announcement.
     const bool has_forgotten = report->format >= kReportFormat && report->turns < member.report.turns;
@@ -239,32 +275,13 @@ void Roster::observe(const Context& context, const std::string& prefix, const st
   member.is_barred = id.valid() && !member.is_reporting && is_barred(context, id, prefix);
   const bool is_there = status == Status::alive && member.is_reporting && !members.is_unreachable(id);
 
-  if (id.valid()) {
-    const table::Row& row = members.row(id);
-    // Behind a partition, it may have been down without a gap in what this node has of it.
-    if (is_there && !member.may_be_up() && row.incarnation != seen.incarnation) seen.reporting_since = now;
-    if (is_there) seen.incarnation = row.incarnation;
-    // The leave of a member that was silent before is an operator's word, and that of a later run says nothing
-    // about the run that had begun.
-    const bool is_later_run = row.incarnation != seen.incarnation && has_begun(member.report.phase);
-    const bool leaves =
-        row.verdict == table::Verdict::left && member.is_known() && !member.is_silent() && !is_later_run;
-    seen.has_said_farewell = leaves || members.has_said_farewell(id) || (seen.has_said_farewell && !is_there);
-    seen.has_ended_in_order = seen.has_ended_in_order || seen.has_said_farewell;
-  }
+  const Sighting sighting{id, status, is_there};
+  if (id.valid()) note_restart_or_farewell(context, sighting, member, seen);
   const Time absent_since = std::min(seen.absent_since, now);
-  const auto presence = [&] {
-    // While its agent runs, a sync that has ended may only be restarting.
-    if (seen.has_said_farewell || (member.report.has_ended && status != Status::alive && status != Status::suspect))
-      return Presence::departed;
-    if (id.valid() ? status == Status::left : member.presence == Presence::removed) return Presence::removed;
-    if (member.is_barred) return presence_of_barred(members, id, member, seen.incarnation);
-    if (member.report.is_stopped) return Presence::stopped;
-    if (is_there) return Presence::up;
-    if (id.valid() ? seems_failed(members, id) : member.is_known()) return Presence::down;
-    return member.is_reporting || now - absent_since < kReportWait ? Presence::unsure : Presence::down;
-  }();
+  const Presence presence = presence_of(members, sighting, member, seen, now - absent_since);
+  CHECK(presence != Presence::up || (member.is_reporting && !member.is_barred));
 
+  // The time that a member was away does not count as time that it has let its turn wait.
   if (presence == Presence::up && !member.is_up() && member.report.phase == Phase::waiting) seen.phase_at = now;
   member.presence = presence;
   if (member.is_up()) member.is_replaced = false;
@@ -275,6 +292,42 @@ void Roster::observe(const Context& context, const std::string& prefix, const st
   member.phase_age = now - seen.phase_at;
 }
 
+// The table soon forgets how a member has gone, so that is remembered here until the member is back.
+void Roster::note_restart_or_farewell(const Context& context, const Sighting& sighting, const Participant& member,
+                                      Seen& seen) {
+  const table::MemberTable& members = context.members;
+  const table::Row& row = members.row(sighting.id);
+  // Behind a partition, it may have been down without a gap in what this node has of it.
+  if (sighting.is_there && !member.may_be_up() && row.incarnation != seen.incarnation)
+    seen.reporting_since = context.now.steady;
+  if (sighting.is_there) seen.incarnation = row.incarnation;
+  // The leave of a member that was silent before is an operator's word, and that of a later run says nothing
+  // about the run that had begun.
+  const bool is_later_run = row.incarnation != seen.incarnation && has_begun(member.report.phase);
+  const bool leaves =
+      row.verdict == table::Verdict::left && member.is_known() && !member.is_silent() && !is_later_run;
+  seen.has_said_farewell =
+      leaves || members.has_said_farewell(sighting.id) || (seen.has_said_farewell && !sighting.is_there);
+  seen.has_ended_in_order = seen.has_ended_in_order || seen.has_said_farewell;
+}
+
+// The first rule that applies decides. An orderly end comes first, because it must not be blamed on the version.
+Presence Roster::presence_of(const table::MemberTable& members, const Sighting& sighting, const Participant& member,
+                             const Seen& seen, Duration absent_for) {
+  const auto [id, status, is_there] = sighting;
+  // While its agent runs, a sync that has ended may only be restarting.
+  if (seen.has_said_farewell || (member.report.has_ended && status != Status::alive && status != Status::suspect))
+    return Presence::departed;
+  // A leave without a farewell was forced by an operator.
+  if (id.valid() ? status == Status::left : member.presence == Presence::removed) return Presence::removed;
+  if (member.is_barred) return presence_of_barred(members, id, member, seen.incarnation);
+  if (member.report.is_stopped) return Presence::stopped;
+  if (is_there) return Presence::up;
+  if (id.valid() ? seems_failed(members, id) : member.is_known()) return Presence::down;
+  // It is suspect, or its report may still be on the way.
+  return member.is_reporting || absent_for < kReportWait ? Presence::unsure : Presence::down;
+}
+
 // A node may know of members only from a plan. If they block it, writing another version must not end that.
 void Roster::update_awaited(const Facts& facts) {
   const Run& run = facts.present;
@@ -283,6 +336,24 @@ void Roster::update_awaited(const Facts& facts) {
   awaited_ = run.plan->absent;
   awaited_.insert(run.plan->order.begin(), run.plan->order.end());
   for (const std::string& name : run.orders.skipped) awaited_.erase(name);
+}
+
+void Roster::find_missed_members(const Context& context, Facts& facts) const {
+  facts.missed.clear();
+  facts.missed_ephemeral.clear();
+  facts.lacks_former = false;
+  if (knows_fleet_) return;
+  facts.missed = missed_members(context, facts);
+  if (!component::has_restarted(context)) return;
+  for (const EphemeralParticipant& former : former_->counted(context.now.wall)) {
+    if (former.prefix != facts.prefix || facts.is_skipped(former.name)) continue;
+    facts.lacks_former = true;
+    // One that seems alive counts as missed until it reports, because a peer may not have noticed the cut yet.
+    if (const MemberId id = context.members.find(former.name); id.valid() && !is_seen(context.members, id))
+      continue;
+    facts.missed.push_back(former.name);
+    facts.missed_ephemeral.push_back(former.name);
+  }
 }
 
 void Roster::refresh(const Context& context, Facts& facts) {
@@ -299,11 +370,13 @@ void Roster::refresh(const Context& context, Facts& facts) {
   });
   std::erase_if(seen_, [&](const auto& entry) { return !facts.members.contains(entry.first); });
   judge_own_view(context, facts);
-  facts.missed = knows_fleet_ ? std::vector<std::string>{} : missed_members(context, facts);
+  find_missed_members(context, facts);
   facts.misses_members =
       !knows_fleet_ && knows_whom_it_misses(context, facts) && !sees_most_members(context, facts);
   knows_fleet_ = knows_fleet_ || has_found_fleet(context, facts);
   facts.knows_fleet = knows_fleet_;
+  if (knows_fleet_)
+    former_->forget_if([&](const EphemeralParticipant& former) { return former.prefix == facts.prefix; });
   find_unheard_members(context, facts);
   // When a partition ends, the members are back before their reports. A plan would then have only this node.
   if (facts.misses_members && !facts.missed.empty()) reports_due_ = context.after(kReportWait);

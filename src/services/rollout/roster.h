@@ -8,6 +8,7 @@
 #include <set>
 
 #include "services/rollout/facts.h"
+#include "services/rollout/former_participants.h"
 #include "services/service.h"
 
 namespace hearsay::services::rollout {
@@ -17,6 +18,8 @@ using component::Context;
 // Keeps Facts::members.
 class Roster {
  public:
+  explicit Roster(FormerParticipants& former) : former_(&former) {}
+
   // None: the member publishes none any more.
   void on_report(const Context& context, Facts& facts, const std::string& name, std::optional<Report> report);
   // The table has news of this member.
@@ -33,9 +36,21 @@ class Roster {
     bool has_said_farewell = false;   // and has not come back
     bool has_ended_in_order = false;  // since its last report
   };
+  // What the table says about a member now.
+  struct Sighting {
+    MemberId id;  // invalid: the table does not have it
+    Status status = Status::left;
+    bool is_there = false;  // it is alive and reachable, and publishes a report
+  };
+  void find_missed_members(const Context& context, Facts& facts) const;
   void update_awaited(const Facts& facts);
   void observe(const Context& context, const std::string& prefix, const std::string& name, Participant& member);
+  static void note_restart_or_farewell(const Context& context, const Sighting& sighting, const Participant& member,
+                                       Seen& seen);
+  static Presence presence_of(const table::MemberTable& members, const Sighting& sighting,
+                              const Participant& member, const Seen& seen, Duration absent_for);
 
+  FormerParticipants* former_;
   std::map<std::string, Seen> seen_;
   std::set<std::string> awaited_;  // by the last plan, if that was replaced before its end
   bool knows_fleet_ = false;

@@ -4,6 +4,7 @@
 
 #include "base/utf8.h"
 #include "hearsay/state.h"
+#include "membership/component/ephemeral.h"
 #include "services/kv/questions.h"
 #include "services/rollout/member_rows.h"
 #include "services/rollout/orders.h"
@@ -28,7 +29,7 @@ bool may_take_part(const component::Context& context, std::string_view member, c
 Tracker* Rollouts::track(const std::string& prefix) {
   const std::string key = report_key(prefix);
   if (trackers_.size() >= kRolloutsMax && !trackers_.contains(key)) return nullptr;
-  return &trackers_.try_emplace(key, *registry_, prefix).first->second;
+  return &trackers_.try_emplace(key, *registry_, prefix, former_).first->second;
 }
 
 void Rollouts::track_halted_prefixes(const std::vector<std::string>& changed_keys) {
@@ -51,7 +52,7 @@ void Rollouts::publish(Context& context, const Report& report) {
 }
 
 void Rollouts::on_command(Context& context, CommandId id, const StepRollout& step) {
-  if (auto fault = fault_of(step)) return refuse(context, id, *std::move(fault));
+  if (auto error = fault_of(step)) return refuse(context, id, *std::move(error));
   if (step.is_heartbeat) {
     const auto found = sessions_.find(step.prefix);
     if (found != sessions_.end() && found->second.holder() == step.holder)
@@ -107,16 +108,33 @@ void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& li
     if (!tracker.facts().prefix.starts_with(list.prefix)) continue;
     tracker.refresh(context);
     if (tracker.is_deserted()) continue;
-    Rollout& one = all.emplace_back(tracker.as_told(with_member_rows(tracker.facts(), tracker.shown())));
-    one.history = tracker.ledger.history(tracker.facts(), one);
+    Rollout& rollout = all.emplace_back(tracker.as_told(with_member_rows(tracker.facts(), tracker.shown())));
+    rollout.history = tracker.ledger.history(tracker.facts(), rollout);
     for (const MemberId member : context.members.order()) {
       std::string name(context.members.name(member));
       if (table::is_up(context.members.row(member).verdict) && !tracker.facts().member(name).is_reporting)
-        one.not_taking_part.push_back(std::move(name));
+        rollout.not_taking_part.push_back(std::move(name));
     }
   }
   std::ranges::sort(all, {}, &Rollout::prefix);
   done<ListRollouts>(context, id, std::move(all));
+}
+
+void Rollouts::on_command(Context& context, CommandId id, const ResumeEphemeralParticipants& last) {
+  former_.resume(last.participants, context.now.wall);
+  done<ResumeEphemeralParticipants>(context, id, {});
+}
+
+std::vector<EphemeralParticipant> Rollouts::read(const ReadEphemeralParticipants& question, Time now) const {
+  std::vector<EphemeralParticipant> all = former_.counted(question.now);
+  for (const auto& [key, tracker] : trackers_) {
+    for (const auto& [name, member] : tracker.facts().members) {
+      if (!member.is_ephemeral || !is_counted(member, {}) || tracker.facts().is_skipped(name)) continue;
+      const Duration absent_for = member.is_up() ? Duration{} : member.absent_for + (now - tracker.refreshed_at());
+      all.push_back({tracker.facts().prefix, name, std::chrono::ceil<LastUpStep>(question.now - absent_for)});
+    }
+  }
+  return all;
 }
 
 ReadRolloutVersion::Answer Rollouts::read(const ReadRolloutVersion& question, Time /*now*/) const {
@@ -180,8 +198,54 @@ void Rollouts::on_kv_changed(Context& context, const std::vector<std::string>& k
   }
 }
 
+void Rollouts::note_departure(const Context& context, const component::Outcome& outcome) {
+  if (!context.members.contains(outcome.member)) return;
+  const std::string_view name = context.members.name(outcome.member);
+  if (outcome.after == Status::alive) departures_.on_back(name);
+  if (outcome.after == Status::left && component::is_ephemeral(context.members, outcome.member))
+    departures_.on_left(context.now.steady, std::string(name));
+}
+
+void Rollouts::ask_for_departures(Context& context) {
+  const auto misses_former = [](const auto& entry) {
+    return entry.second.facts().misses_members && !entry.second.facts().missed_ephemeral.empty();
+  };
+  if (std::ranges::none_of(trackers_, misses_former) || former_.counted(context.now.wall).empty())
+    return departures_.stop_asking();
+  // A participant that has kept running would have said so in its report, so the others are asked first.
+  std::vector<MemberId> witnesses;
+  for (const MemberId id : context.members.order()) {
+    const table::Row& row = context.members.row(id);
+    if (!context.members.is_self(id) && table::is_up(row.verdict) &&
+        (context.members.is_far(id) || component::speaks_hearsay(context, id)))
+      witnesses.push_back(id);
+  }
+  const Facts& facts = std::ranges::find_if(trackers_, misses_former)->second.facts();
+  std::stable_partition(witnesses.begin(), witnesses.end(), [&](MemberId id) {
+    return !facts.member(std::string(context.members.name(id))).is_known();
+  });
+  departures_.ask_next(context, witnesses);
+}
+
+bool Rollouts::on_message(Context& context, const Origin& origin, wire::HearsayType /*type*/, ByteView body) {
+  const auto message = wire::decode_rollout_departures(body);
+  if (readable(context, message) == nullptr) return false;
+  if (!origin.is_stream() || !component::vouches(context, origin)) {
+    context.counters.add(Count::dropped_unexpected);
+    return false;
+  }
+  if (!origin.answers_us()) {
+    departures_.on_request(context, origin.stream, *message);
+    return true;
+  }
+  departures_.on_answer(*message);
+  for (auto& [name, tracker] : trackers_) tracker.note_change(context);
+  return true;
+}
+
 void Rollouts::on_outcome(Context& context, const component::Outcome& outcome) {
   if (!outcome.accepted()) return;
+  note_departure(context, outcome);
   for (auto& [name, tracker] : trackers_) tracker.on_member(context, outcome.member);
 }
 
@@ -200,14 +264,15 @@ void Rollouts::on_time(Context& context) {
     }
   }
   for (auto& [name, tracker] : trackers_) tracker.on_time(context);
-  std::erase_if(trackers_, [this](const auto& one) {
-    if (one.second.is_deserted()) sessions_.erase(one.second.facts().prefix);
-    return one.second.is_deserted();
+  std::erase_if(trackers_, [this](const auto& entry) {
+    if (entry.second.is_deserted()) sessions_.erase(entry.second.facts().prefix);
+    return entry.second.is_deserted();
   });
+  ask_for_departures(context);
 }
 
 Time Rollouts::next_deadline() const {
-  Time next = kNever;
+  Time next = departures_.next_deadline();
   for (const auto& [prefix, session] : sessions_) next = std::min(next, session.deadline());
   for (const auto& [name, tracker] : trackers_) next = std::min(next, tracker.next_deadline());
   return next;

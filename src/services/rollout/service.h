@@ -1,8 +1,9 @@
-// Rollouts (hearsay/rollouts.h). They have no messages: members publish reports, and records are in the shared
+// Rollouts (hearsay/rollouts.h). Members publish reports, and records are in the shared
 // configuration. This class keeps a Tracker for each prefix that any member reports on, or that is halted, and a
 // Session for each in which this one takes part.
 #pragma once
 
+#include "services/rollout/departures.h"
 #include "services/rollout/session.h"
 #include "services/rollout/tracker.h"
 
@@ -15,9 +16,12 @@ class Rollouts final : public Service {
   void on_command(Context& context, CommandId id, const StepRollout& step);
   void on_command(Context& context, CommandId id, const ControlRollout& control);
   void on_command(Context& context, CommandId id, const ListRollouts& list);
+  void on_command(Context& context, CommandId id, const ResumeEphemeralParticipants& last);
+  std::vector<EphemeralParticipant> read(const ReadEphemeralParticipants& question, Time now) const;
   ReadRolloutVersion::Answer read(const ReadRolloutVersion& question, Time now) const;
 
   void meet(ServiceRegistry& registry) override { registry_ = &registry; }
+  bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) override;
   void on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) override;
   void on_kv_changed(Context& context, const std::vector<std::string>& keys) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
@@ -29,6 +33,8 @@ class Rollouts final : public Service {
   void hash(component::HashArchive& archive) override;
 
  private:
+  void note_departure(const Context& context, const component::Outcome& outcome);
+  void ask_for_departures(Context& context);
   void end_barred_sessions(Context& context);
   // Null: there are too many.
   Tracker* track(const std::string& prefix);
@@ -38,6 +44,8 @@ class Rollouts final : public Service {
   void publish(Context& context, const Report& report);
 
   ServiceRegistry* registry_ = nullptr;
+  FormerParticipants former_;
+  Departures departures_{former_};
   std::map<std::string, Tracker> trackers_;  // by the key of its reports
   std::map<std::string, Session> sessions_;  // by prefix
   std::set<std::string> once_halted_;        // the prefixes with a halt in their history

@@ -18,7 +18,7 @@ constexpr std::uint32_t kInterruptionsMax = 2;
 // Without the output of the check, which may change with every run, and would be gossiped each time.
 constexpr const char* kStillUnhealthy = "it has gone back, but its service is not healthy";
 
-// The only place that changes a phase. False: the event means nothing in the present one.
+// Makes every transition between phases. False: the event means nothing in the present one.
 bool apply_event(Report& report, Event event) {
   const auto phase = phase_after(report.phase, event);
   if (!phase) return false;
@@ -65,6 +65,7 @@ void interrupt_trial(Report& report) {
 void end_in_order(Report& report) {
   if (report.phase == Phase::passed) apply_event(report, Event::withdrawal);
   interrupt_trial(report);
+  CHECK(!has_begun(report.phase));  // or the others would blame its absence on the version
   report.is_stopped = report.has_ended = true;
 }
 
@@ -143,6 +144,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   }
   task_ = choose_task(in);
   CHECK(!task_.is_trial || is_trying(report_.phase));
+  CHECK(!is_trying(report_.phase) || task_.version == report_.tried);
   write_note(in);
 
   const bool is_busy = !task_.id.empty() && !is_done(step);
@@ -173,13 +175,11 @@ void Session::take_result(const StepRollout& step) {
   }
   report_.has = step.fault.empty() ? task_.version : "";
   maybe_keep_first_version(step);
-  constexpr const char* kNotBack = "going back has failed, too: ";
   const bool goes_back = report_.phase == Phase::failed && !task_.is_trial && report_.can_go_back();
-  if (goes_back && !step.fault.empty() && !report_.note.starts_with(kNotBack))
-    report_.note = kNotBack + step.fault.substr(0, kReasonBytesMax / 2) + "; before: " + report_.note;
+  if (goes_back && !step.fault.empty()) note_failed_rollback(report_, step.fault);
 }
 
-// It is all that the member has, if that had no files before, or the very same ones.
+// The first version becomes the fallback if the member had no files before, or identical ones.
 void Session::maybe_keep_first_version(const StepRollout& step) {
   if (report_.has.empty() || report_.has != report_.tried || task_.is_trial) return;
   const bool had_the_same = report_.fallback == kLocalVersion && step.is_unchanged && report_.interruptions == 0;
@@ -278,6 +278,7 @@ void Session::take_first_files(const Input& in) {
 void Session::begin_without_turn(const Input& in, const Run& run) {
   if (report_.phase != Phase::waiting) return;
   move(in, Event::first_boot);
+  CHECK(report_.phase == Phase::applying);
   report_.trial = run.trial();
   report_.tried = run.version;
   report_.is_late = report_.is_new = true;
@@ -339,6 +340,7 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
   if (report_.phase == Phase::waiting) return move(in, Event::turn);
   if (!verdict.is_confirmed || verdict.unheard.contains(self_) || in.now - since_ < kAnnouncement) return;
   move(in, Event::confirmed);
+  CHECK(report_.phase == Phase::applying);
   report_.tried = run.version;
   was_healthy_ = step.unhealthy.empty();
   had_contact_ = !in.facts.is_cut_off;

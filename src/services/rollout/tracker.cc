@@ -89,7 +89,7 @@ void Tracker::read_values(const Context& context) {
     if (facts_.present.version != version) version_since_ = now;
     facts_.present.version = version;
     written_ = values.latest;
-    limit_fault_ = values.fault;
+    limit_error_ = values.error;
   }
   facts_.lacks_room = answer_in<ReadKvOverflow>(services_.read(ReadKvOverflow{}, now));
   facts_.writer = written_.writer;
@@ -97,8 +97,8 @@ void Tracker::read_values(const Context& context) {
   facts_.written_ago =
       std::clamp<WallTime::duration>(context.now.wall - written_.written(), {}, std::chrono::hours(24));
   facts_.records_age = now - records_since_;
-  facts_.blocked_by = limit_fault_.empty() ? Rollout::Cause::none : Rollout::Cause::too_large;
-  facts_.blocked_reason = limit_fault_;
+  facts_.blocked_by = limit_error_.empty() ? Rollout::Cause::none : Rollout::Cause::too_large;
+  facts_.blocked_reason = limit_error_;
   if (const std::string why = why_incomplete(context); !why.empty()) {
     facts_.blocked_by = Rollout::Cause::incomplete;
     facts_.blocked_reason = context.config.name + why;

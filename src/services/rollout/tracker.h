@@ -10,8 +10,8 @@ namespace hearsay::services::rollout {
 
 class Tracker {
  public:
-  Tracker(ServiceRegistry& services, const std::string& prefix)
-      : ledger(services, prefix), services_(services), facts_{prefix} {}
+  Tracker(ServiceRegistry& services, const std::string& prefix, FormerParticipants& former)
+      : ledger(services, prefix), services_(services), facts_{prefix}, roster_(former) {}
 
   // None: the member has none any more.
   void on_report(const Context& context, const std::string& member, std::optional<Report> report);
@@ -24,6 +24,7 @@ class Tracker {
   // Brings the facts and verdicts up to date.
   void refresh(const Context& context);
   const Facts& facts() const { return facts_; }
+  Time refreshed_at() const { return refreshed_at_; }
   const Verdicts& verdicts() const { return verdicts_; }
   const Verdict& shown() const { return verdicts_.shown(facts_); }
   // Fills in Participant::zone, which only a new plan needs.
@@ -61,7 +62,7 @@ class Tracker {
   bool has_new_records_ = true;
   bool has_new_copy_ = true;
   std::string copy_version_;
-  std::string limit_fault_;
+  std::string limit_error_;
   KvVersion written_;  // the latest value
   Time version_since_{};
   Time records_since_{};

@@ -33,7 +33,7 @@ std::string describe(const Selection& selection) {
 
 std::optional<Error> fault_of(const Selection& selection) {
   for (const std::string& key : keys_of(selection)) {
-    if (auto fault = fault_of(StateWrite{key, std::nullopt, {}, {}})) return fault;
+    if (auto error = fault_of(StateWrite{key, std::nullopt, {}, {}})) return error;
   }
   return std::nullopt;
 }
@@ -103,7 +103,7 @@ Result<Figure> Aggregate::quantile(double share) const {
 
 Result<Aggregate> aggregate(std::span<const Member> members, const std::vector<NodeState>& states,
                             const Selection& of) {
-  if (auto fault = fault_of(of)) return Failure(*std::move(fault));
+  if (auto error = fault_of(of)) return Failure(*std::move(error));
   std::vector<state::PublishedValue> published;
   for (const Member& member : members) {
     if (member.status == Status::failed || member.status == Status::left) continue;

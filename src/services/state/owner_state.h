@@ -46,7 +46,7 @@ std::size_t bytes_of(const wire::StateEntry& entry);
 // Whether `mine` has more than `theirs`, so that it should be sent or requested.
 bool is_newer(const wire::StateDigest& mine, const wire::StateDigest& theirs);
 
-// A generation that is higher than the known one by this much is a lie or a fault.
+// A generation that is higher than the known one by this much is a lie or a bug.
 inline constexpr std::uint32_t kGenerationJumpMax = 1u << 20;
 
 enum class Applied : std::uint8_t {

@@ -66,20 +66,20 @@ Result<Aggregate> sum_up(const Selection& of, std::vector<PublishedValue> publis
   std::vector<std::uint64_t> numbers;
   std::uint64_t whole = 0;  // in millionths, the sum of all could exceed 64 bits
   std::uint64_t rest = 0;
-  for (const PublishedValue& one : published) {
-    if (one.said == wire::kIsElsewhere) continue;
-    if (!wire::is_number(one.said)) {
+  for (const PublishedValue& entry : published) {
+    if (entry.said == wire::kIsElsewhere) continue;
+    if (!wire::is_number(entry.said)) {
       ++out.left_out_count;
-      if (out.left_out.size() < kLeftOutToldMax) out.left_out.push_back({one.member, why_of(one.said)});
+      if (out.left_out.size() < kLeftOutToldMax) out.left_out.push_back({entry.member, why_of(entry.said)});
       continue;
     }
-    const double value = value_of(one.said);
-    if (numbers.empty() || value < out.min.value) out.min = {value, one.member};
-    if (numbers.empty() || value > out.max.value) out.max = {value, one.member};
-    out.oldest = std::max(out.oldest, one.age);
-    whole += one.said / kMillion;
-    rest += one.said % kMillion;
-    numbers.push_back(one.said);
+    const double value = value_of(entry.said);
+    if (numbers.empty() || value < out.min.value) out.min = {value, entry.member};
+    if (numbers.empty() || value > out.max.value) out.max = {value, entry.member};
+    out.oldest = std::max(out.oldest, entry.age);
+    whole += entry.said / kMillion;
+    rest += entry.said % kMillion;
+    numbers.push_back(entry.said);
   }
   if (numbers.empty()) return Failure(nobody(of, out));
   std::ranges::sort(numbers);

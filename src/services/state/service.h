@@ -29,6 +29,7 @@ class StateService final : public Service {
   }
   void compare_with(Context& context, MemberId peer) override { sync_.compare_with(context, peer); }
   Copy copy_from(Context& context, MemberId peer) override { return sync_.copy_from(context, peer); }
+  void forget_copy() override { sync_.forget_copy(); }
   void on_outcome(Context& context, const component::Outcome& outcome) override {
     sync_.on_outcome(context, outcome);
   }

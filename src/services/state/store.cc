@@ -46,7 +46,7 @@ Result<void> Store::write(Time now, std::span<const StateWrite> writes, bool urg
   std::size_t bytes = own().bytes();
   std::set<std::string_view> keys;
   for (const StateWrite& write : writes) {
-    if (auto fault = fault_of(write)) return Failure(*std::move(fault));
+    if (auto error = fault_of(write)) return Failure(*std::move(error));
     if (write.key == kProofKey)
       return fail(Errc::invalid_argument, write.key + " is reserved", "choose another key");
     if (!keys.insert(write.key).second) {

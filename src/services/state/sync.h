@@ -76,6 +76,7 @@ class StateSync {
   void on_stream_end(component::Context& context, StreamId stream);
   void compare_with(component::Context& context, MemberId peer) { tell_hash(context, peer); }
   Copy copy_from(component::Context& context, MemberId peer);
+  void forget_copy() { last_copy_ = {}; }
   void on_outcome(component::Context& context, const component::Outcome& outcome);
   void on_identities_changed(component::Context& context);
   void on_time(component::Context& context);

@@ -41,7 +41,7 @@ void StateWatch::on_command(Context& context, const Store& store, CommandId id, 
   };
   const std::uint64_t latest = store.own().version();
   const std::uint64_t version = command.version == 0 ? latest : command.version;
-  if (auto fault = fault_of(command.wanted)) return services::refuse(context, id, *std::move(fault));
+  if (auto error = fault_of(command.wanted)) return services::refuse(context, id, *std::move(error));
   if (command.timeout < std::chrono::milliseconds(1) || command.timeout > kStateWatchMax)
     return refuse(Errc::invalid_argument, "the timeout of the watch is out of range", "use 1 ms to 10 minutes");
   if (version == 0 || version > latest) {

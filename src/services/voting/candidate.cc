@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "base/check.h"
 #include "hearsay/leader.h"
 
 namespace hearsay::services::voting {
@@ -81,11 +82,12 @@ void Candidate::on_answer(Time now, const wire::VoteAnswer& answer, Post& post) 
 }
 
 void Candidate::count_polls(Time now, Post& post) {
-  const auto willing = std::ranges::count_if(heard_, [&](const auto& one) {
-    const Heard& heard = one.second;
+  const auto willing = std::ranges::count_if(heard_, [&](const auto& entry) {
+    const Heard& heard = entry.second;
     return heard.reply == Reply::granted && heard.asked >= since_ && now < later(heard.asked, terms_.lease / 2);
   });
   if (static_cast<std::size_t>(willing) < majority_of(terms_.voters) || is_exhausted()) return;
+  CHECK(phase_ == Phase::polls && epoch_ <= greatest_);  // no epoch is taken up twice
   epoch_ = ++greatest_;
   begin(Phase::ballots, now);
   ask(now, Kind::vote, post);
@@ -93,6 +95,8 @@ void Candidate::count_polls(Time now, Post& post) {
 }
 
 void Candidate::count_promises(Time now, Post& post) {
+  CHECK(phase_ != Phase::polls);                       // the answer to a poll promises nothing
+  CHECK(heard_.size() <= terms_.voters.names.size());  // only the present voters count
   std::vector<Time> ends;
   for (const auto& [voter, heard] : heard_) ends.push_back(heard.until);
   const std::size_t majority = majority_of(terms_.voters);
@@ -113,8 +117,8 @@ void Candidate::count_promises(Time now, Post& post) {
 
 // Another candidate has got a vote, or the voters take too long.
 bool Candidate::is_lost(Time now) const {
-  return now >= later(since_, terms_.lease) || std::ranges::any_of(heard_, [&](const auto& one) {
-           const Heard& heard = one.second;
+  return now >= later(since_, terms_.lease) || std::ranges::any_of(heard_, [&](const auto& entry) {
+           const Heard& heard = entry.second;
            return heard.asked >= since_ && (heard.reply == Reply::promised || heard.reply == Reply::old_epoch);
          });
 }

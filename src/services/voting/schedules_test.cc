@@ -285,27 +285,27 @@ class Schedule {
         crash(machine);
         return start(i);
       case 2:
-        if (rng_.chance(0.2)) std::ranges::for_each(machines_, [&](Machine& one) { crash(one); });
-        for (std::size_t one = 0; one < kMachines; ++one) start(one);
+        if (rng_.chance(0.2)) std::ranges::for_each(machines_, [&](Machine& affected) { crash(affected); });
+        for (std::size_t index = 0; index < kMachines; ++index) start(index);
         return;
       case 3:
         machine.paused_until = now_ + rng_.within(seconds(3));
         return;
       case 4:
-        for (Machine& one : machines_) one.side = rng_.bounded(2);
+        for (Machine& affected : machines_) affected.side = rng_.bounded(2);
         return;
       case 5:
-        for (Machine& one : machines_) one.side = leads(one) || &one == &machine ? 1 : 0;
+        for (Machine& affected : machines_) affected.side = leads(affected) || &affected == &machine ? 1 : 0;
         return;
       case 6:
       case 7:
-        for (Machine& one : machines_) one.side = 0;
+        for (Machine& affected : machines_) affected.side = 0;
         return;
       case 8:
-        for (Machine& one : machines_) one.percent = leads(one) || rng_.chance(0.2) ? 90 : 110;
+        for (Machine& affected : machines_) affected.percent = leads(affected) || rng_.chance(0.2) ? 90 : 110;
         return;
       case 9:
-        for (Machine& one : machines_) one.is_full = rng_.chance(0.1);
+        for (Machine& affected : machines_) affected.is_full = rng_.chance(0.1);
         return;
       case 10:
         return kind_ == Story::backups ? restore(i) : maybe_lose_disk(i);
@@ -313,10 +313,10 @@ class Schedule {
         machine.terms.lease = seconds(1 + rng_.bounded(2));
         return configure(i, machine.terms.voters);
       case 12:
-        for (std::size_t one = 0; one < kMachines; ++one) {
-          if (!leads(machines_[one])) continue;
-          machines_[one].candidate->resign(machines_[one].clock, {}, post);
-          perform(one, post);
+        for (std::size_t index = 0; index < kMachines; ++index) {
+          if (!leads(machines_[index])) continue;
+          machines_[index].candidate->resign(machines_[index].clock, {}, post);
+          perform(index, post);
         }
         return;
       case 13:  // an earlier list comes back

@@ -17,9 +17,9 @@ std::size_t count_reports(const VoterList& voters, const Reports& reports, Fits 
 bool may_begin(const VoterList& configured, const Reports& reports) {
   const wire::ListId list = id_of(configured);
   const std::size_t with_file = count_reports(
-      configured, reports, [&](const Report& one) { return one.configured == list && one.held == list; });
-  const std::size_t without = count_reports(configured, reports, [&](const Report& one) {
-    return one.configured == list && one.held.number == 0 && one.ready;
+      configured, reports, [&](const Report& report) { return report.configured == list && report.held == list; });
+  const std::size_t without = count_reports(configured, reports, [&](const Report& report) {
+    return report.configured == list && report.held.number == 0 && report.ready;
   });
   const std::size_t all = configured.names.size();
   return with_file >= (all + 1) / 2 || with_file + without == all;
@@ -30,7 +30,9 @@ bool may_change(const VoterList& configured, const VoterList& held, const Report
   const wire::ListId next = id_of(configured);
   if (std::ranges::any_of(reports, [&](const auto& report) { return report.second.held == next; })) return true;
   const wire::ListId before = id_of(held);
-  const auto agrees = [&](const Report& one) { return one.held == before && one.configured == next && one.ready; };
+  const auto agrees = [&](const Report& report) {
+    return report.held == before && report.configured == next && report.ready;
+  };
   return follows(configured, held) && count_reports(held, reports, agrees) >= majority_of(held);
 }
 

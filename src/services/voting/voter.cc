@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
+
 namespace hearsay::services::voting {
 
 namespace {
@@ -74,10 +76,15 @@ void Voter::on_request(Time now, const wire::VoteRequest& request, Post& post) {
     waiting_ = request;
     return;
   }
+  // A vote is granted only when it is on the disk.
+  CHECK(request.kind != Kind::vote || (kept_->epoch == request.epoch && kept_->candidate == request.sender));
   answer(request, Reply::granted, lease, post);
 }
 
 Duration Voter::promise(Time now, const wire::VoteRequest& request) {
+  // No promise to another candidate is still running, whether from this run or an earlier one.
+  CHECK(now >= quiet_until_);
+  CHECK(now >= promise_.until || promise_.is_to(request));
   const Duration asked = std::chrono::milliseconds(request.lease_ms);
   // No longer than what a restart may find on the disk.
   Duration lease = std::min({asked, terms_.lease, kept_->lease, wanted_->lease});
@@ -107,6 +114,7 @@ bool Voter::disk_hangs(Time now) const { return writing_ && now >= later(writing
 
 void Voter::maybe_write(Time now, Post& post) {
   if (writing_ || kept_ == wanted_) return;
+  CHECK(wanted_ && (!kept_ || kept_->epoch <= wanted_->epoch));  // the saved epoch never goes back
   writing_since_ = now;
   retry_ = kNever;
   post.keep = writing_ = wanted_;

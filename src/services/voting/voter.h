@@ -86,7 +86,7 @@ class Voter {
   std::optional<KeptVote> kept_;              // on the disk
   std::optional<KeptVote> wanted_;            // the same, or later
   std::optional<KeptVote> writing_;           // on its way to the disk
-  std::optional<wire::VoteRequest> waiting_;  // for that
+  std::optional<wire::VoteRequest> waiting_;  // to be answered when that write ends
   Time retry_ = kNever;                       // of the write
   Time writing_since_{};
   std::string disk_error_;

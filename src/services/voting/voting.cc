@@ -5,7 +5,7 @@
 
 #include "base/hash.h"
 #include "hearsay/leader.h"
-#include "services/voting/troubles.h"
+#include "services/voting/warnings.h"
 
 namespace hearsay::services {
 
@@ -34,10 +34,10 @@ bool is_leaving(const component::Context& context) {
 
 // ---- commands ----
 
-std::optional<Error> Voting::fault_of(const JoinElection& join) const {
-  if (auto fault = fault_of_leader_name(join.name)) return fault;
-  if (auto fault = fault_of_voters(join.voters)) return fault;
-  if (auto fault = join.address.empty() ? std::nullopt : fault_of_leader_address(join.address)) return fault;
+std::optional<Error> Voting::validate_join(const JoinElection& join) const {
+  if (auto error = fault_of_leader_name(join.name)) return error;
+  if (auto error = fault_of_voters(join.voters)) return error;
+  if (auto error = join.address.empty() ? std::nullopt : fault_of_leader_address(join.address)) return error;
   if (join.address.starts_with(':')) {
     return Error{Errc::invalid_argument, "the leader's address " + join.address + " names no machine",
                  "give for example \"10.0.0.5" + join.address + "\""};
@@ -66,7 +66,7 @@ std::uint64_t Voting::new_run(const Context& context) {
 }
 
 void Voting::on_command(Context& context, CommandId id, const JoinElection& join) {
-  if (auto fault = fault_of(join)) return refuse(context, id, *std::move(fault));
+  if (auto error = validate_join(join)) return refuse(context, id, *std::move(error));
   const Time now = context.now.steady;
   const bool has_waited = elections_.contains(join.name);
   OwnElection& election = elections_[join.name];
@@ -272,8 +272,8 @@ void Voting::withdraw(Context& context, OwnElection& election) {
 
 // ---- reading ----
 
-std::vector<std::string> Voting::troubles_of(const OwnElection& election, Time now) {
-  return voting::troubles_of(now, election.terms, election.voter ? &*election.voter : nullptr,
+std::vector<std::string> Voting::warnings_of(const OwnElection& election, Time now) {
+  return voting::warnings_of(now, election.terms, election.voter ? &*election.voter : nullptr,
                              election.candidate ? &*election.candidate : nullptr, election.strangers);
 }
 
@@ -284,7 +284,7 @@ std::vector<ElectionStatus> Voting::read(const ReadElections& /*all*/, Time now)
     status.name = name;
     status.voters = election.terms.voters;
     status.lease = election.terms.lease;
-    status.troubles = troubles_of(election, now);
+    status.troubles = warnings_of(election, now);
     if (const auto kept = election.voter ? election.voter->kept() : std::nullopt) {
       status.epoch = kept->epoch;
       status.voted_for = kept->candidate;
@@ -301,11 +301,11 @@ std::vector<ElectionStatus> Voting::read(const ReadElections& /*all*/, Time now)
 
 void Voting::fill(NodeInfo& info) const {
   if (elections_.empty()) return;
-  const auto troubled = std::ranges::count_if(elections_, [](const auto& election) {
-    return !troubles_of(election.second, election.second.touched).empty();
+  const auto with_warnings = std::ranges::count_if(elections_, [](const auto& election) {
+    return !warnings_of(election.second, election.second.touched).empty();
   });
   info.services.emplace_back(ElectionFigures{static_cast<std::uint32_t>(elections_.size()),
-                                             static_cast<std::uint32_t>(troubled), won_, unkept_});
+                                             static_cast<std::uint32_t>(with_warnings), won_, unkept_});
 }
 
 void Voting::hash(component::HashArchive& archive) {

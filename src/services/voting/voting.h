@@ -52,7 +52,7 @@ class Voting final : public Service {
     }
   };
 
-  std::optional<Error> fault_of(const JoinElection& join) const;
+  std::optional<Error> validate_join(const JoinElection& join) const;
   std::uint64_t new_run(const Context& context);
   void hear(Time now, OwnElection* election, const wire::VoteRequest& request, voting::Post& post) const;
   static void hear(Time now, OwnElection& election, const wire::VoteAnswer& answer, voting::Post& post);
@@ -63,7 +63,7 @@ class Voting final : public Service {
   void resign(Context& context, OwnElection& election, Duration pause, voting::Post& post);
   void withdraw(Context& context, OwnElection& election);
   static void find_strangers(const Context& context, OwnElection& election);
-  static std::vector<std::string> troubles_of(const OwnElection& election, Time now);
+  static std::vector<std::string> warnings_of(const OwnElection& election, Time now);
 
   std::string self_;
   base::Rng rng_;

@@ -59,7 +59,7 @@ std::string disagreement_of(Place observer, const std::vector<UserEvent>& known,
                             const std::vector<UserEvent>& others) {
   const auto key = [](const UserEvent& event) { return std::tie(event.time, event.name, event.payload); };
   const auto lacks = [&](const std::vector<UserEvent>& all, const UserEvent& event) {
-    return std::ranges::none_of(all, [&](const UserEvent& one) { return key(one) == key(event); });
+    return std::ranges::none_of(all, [&](const UserEvent& seen) { return key(seen) == key(event); });
   };
   const auto text = [](Place who, const UserEvent& event) {
     return "n" + std::to_string(who) + " does not know the " + event.line().substr(0, 60);

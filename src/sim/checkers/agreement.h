@@ -1,6 +1,6 @@
-// After all faults have ended and a stated time has passed (sim/swarm: quiet_time), every running node must show
-// exactly the running ones as alive, each with the incarnation, the tags and the state that it claims itself. It
-// must also know the same recent events and hold the same shared configuration as the others.
+// After all faults have ended and a stated time has passed (sim/swarm/swarm: quiet_time), every running node must
+// show exactly the running ones as alive, each with the incarnation, the tags and the state that it claims itself.
+// It must also know the same recent events and hold the same shared configuration as the others.
 #pragma once
 
 #include <functional>

@@ -93,7 +93,7 @@ std::unique_ptr<Checker> kept_deletions_stay();
 std::unique_ptr<Checker> kept_writes_stay();
 
 // Checked elsewhere: agreement at the end (checkers/agreement.h), and that inputs determine everything
-// (sim/recorder).
+// (sim/driver/recorder).
 std::vector<std::unique_ptr<Checker>> all_checkers(Family family);
 
 }  // namespace hearsay::sim

@@ -62,11 +62,11 @@ TEST(Checkers, an_event_that_is_heard_twice_is_found) {
 }
 
 TEST(Checkers, an_event_that_somebody_lacks_is_found) {
-  const UserEvent one{LamportTime{5}, "deploy", "7"};
+  const UserEvent event{LamportTime{5}, "deploy", "7"};
   const UserEvent two{LamportTime{6}, "deploy", "8"};
-  EXPECT_EQ(disagreement_of(0, {one, two}, 1, {two, one}), "");
-  EXPECT_EQ(disagreement_of(0, {one}, 1, {one, two}), "n0 does not know the event deploy time=6 payload=8");
-  EXPECT_EQ(disagreement_of(0, {one, two}, 1, {one}), "n1 does not know the event deploy time=6 payload=8");
+  EXPECT_EQ(disagreement_of(0, {event, two}, 1, {two, event}), "");
+  EXPECT_EQ(disagreement_of(0, {event}, 1, {event, two}), "n0 does not know the event deploy time=6 payload=8");
+  EXPECT_EQ(disagreement_of(0, {event, two}, 1, {event}), "n1 does not know the event deploy time=6 payload=8");
 }
 
 TEST(Checkers, a_verdict_without_evidence_is_found) {
@@ -228,9 +228,9 @@ TEST(Checkers, a_write_to_a_shared_key_that_is_lost_is_found) {
 }
 
 TEST(Checkers, another_shared_configuration_is_found) {
-  const KvEntry one{"k", "", {4, "n1", 7}}, other{"k", "", {5, "n1", 7}};
-  EXPECT_EQ(disagreement_of(0, {one}, 1, {one}), "");
-  EXPECT_EQ(disagreement_of(0, {one}, 1, {other}), "n0 holds k of 0.4@n1, n1 holds k of 0.5@n1");
+  const KvEntry first{"k", "", {4, "n1", 7}}, other{"k", "", {5, "n1", 7}};
+  EXPECT_EQ(disagreement_of(0, {first}, 1, {first}), "");
+  EXPECT_EQ(disagreement_of(0, {first}, 1, {other}), "n0 holds k of 0.4@n1, n1 holds k of 0.5@n1");
   EXPECT_EQ(disagreement_of(0, {}, 1, {other}), "n0 holds no k, n1 holds k of 0.5@n1");
 }
 

@@ -16,8 +16,8 @@ class EventsComeOnce final : public Checker {
 
   std::string on_change(Place /*observer*/, const MemberChange& /*change*/) override { return {}; }
 
-  // Members tell events apart in the same way. The simulator's payloads differ (sim/fault_injector), but a flipped
-  // bit makes another event if it travels without a checksum, with a ping.
+  // Members tell events apart in the same way. The simulator's payloads differ (sim/faults/fault_injector), but a
+  // flipped bit makes another event if it travels without a checksum, with a ping.
   std::string on_event(Place observer, const UserEvent& event) override {
     if (heard_[observer].insert({event.time, event.name, event.payload}).second) return {};
     return event.line().substr(0, 80) + " is heard again";

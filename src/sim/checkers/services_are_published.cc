@@ -24,11 +24,12 @@ class ServicesArePublished final : public Checker {
       if (state.items.empty() || !member || member->status == Status::left) continue;
       ports[state.member] = state.items.front().value.substr(state.items.front().value.rfind(' ') + 1);
     }
-    for (const FoundInstance& one : node.read(FindInstances{kService, Health::critical})) {
-      const auto published = ports.find(one.member);
-      if (published == ports.end()) return one.member + " publishes no service, but has an instance";
-      if (published->second != std::to_string(one.port))
-        return one.member + " publishes port " + published->second + ", but has " + std::to_string(one.port);
+    for (const FoundInstance& instance : node.read(FindInstances{kService, Health::critical})) {
+      const auto published = ports.find(instance.member);
+      if (published == ports.end()) return instance.member + " publishes no service, but has an instance";
+      if (published->second != std::to_string(instance.port))
+        return instance.member + " publishes port " + published->second + ", but has " +
+               std::to_string(instance.port);
       ports.erase(published);
     }
     return ports.empty() ? std::string() : ports.begin()->first + " publishes a service, but has no instance";

@@ -135,7 +135,7 @@ void Agents::save_state(Place place) {
 void Agents::release_notices(Place place) {
   const saving::Released released = keeper(place).release(cluster_.now(place).steady);
   for (const Notice& notice : released.notices) pass_on(place, notice);
-  for (const Command& one : released.commands) cluster_.command(place, one);
+  for (const Command& command : released.commands) cluster_.command(place, command);
   plan_save(place);
 }
 

@@ -11,12 +11,12 @@
 #include <vector>
 
 #include "saving/keeper.h"
-#include "sim/features/feature.h"
-#include "sim/features/roles.h"
 #include "sim/cluster/plan.h"
 #include "sim/driver/simulated_cluster.h"
 #include "sim/driver/simulated_disk.h"
 #include "sim/driver/toy_identity.h"
+#include "sim/features/feature.h"
+#include "sim/features/roles.h"
 
 namespace hearsay::sim {
 

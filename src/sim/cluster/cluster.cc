@@ -7,10 +7,10 @@
 #include "base/hash.h"
 #include "sim/checkers/agreement.h"
 #include "sim/checkers/checker.h"
+#include "sim/driver/recorder.h"
 #include "sim/faults/fault_injector.h"
 #include "sim/faults/islands.h"
 #include "sim/measure/measure.h"
-#include "sim/driver/recorder.h"
 #include "sim/measure/traffic.h"
 #include "sim/measure/zone_meter.h"
 
@@ -276,8 +276,8 @@ class Run {
 
   // Notes which nodes could contact each other now: members that have not left, a seed, a peer to join.
   void note_contacts() {
-    const auto meet = [this](Place one, Place other) {
-      if (runs(one) && runs(other)) islands_.meet(one, other);
+    const auto meet = [this](Place first, Place second) {
+      if (runs(first) && runs(second)) islands_.meet(first, second);
     };
     for (Place place = 0; place < cluster_.size(); ++place) {
       if (islands_.are_one(cluster_.size())) return;

@@ -14,9 +14,9 @@
 
 namespace hearsay::sim {
 
-// Runs the plan. REQUIRES: faults_of(plan) is empty. `on_progress` is called with the share that is done: 0 while
-// the nodes join and when the plan's clock starts, then after each virtual second, 1 at the end. If it returns
-// false, the run ends, and the report says so.
+// Runs the plan. REQUIRES: validate_plan(plan) is empty. `on_progress` is called with the share that is done: 0
+// while the nodes join and when the plan's clock starts, then after each virtual second, 1 at the end. If it
+// returns false, the run ends, and the report says so.
 //
 // `watch` is told everything that happens. Times are on the plan's clock, or since the start while nodes join.
 struct Watch {

@@ -224,9 +224,9 @@ TEST(Cluster, all_that_is_wrong_with_a_plan_is_named) {
                        {.what = Fault::What::pause, .at = seconds(31), .lasts = seconds(1), .place = 1},
                        {.what = Fault::What::restart, .at = seconds(1), .place = 1}});
   plan.network.loss = 2;
-  EXPECT_EQ(faults_of(plan).size(), 4u);
-  EXPECT_TRUE(faults_of(plan_of(4, seconds(30), {})).empty());
-  EXPECT_FALSE(faults_of(plan_of(1, seconds(30), {})).empty());
+  EXPECT_EQ(validate_plan(plan).size(), 4u);
+  EXPECT_TRUE(validate_plan(plan_of(4, seconds(30), {})).empty());
+  EXPECT_FALSE(validate_plan(plan_of(1, seconds(30), {})).empty());
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// An experiment with a whole cluster. Command lines, scenario files, the swarm and sweeps make plans; sim/cluster
-// runs them.
+// An experiment with a whole cluster. Command lines, scenario files, the swarm and sweeps make plans;
+// sim/cluster/cluster runs them.
 #pragma once
 
 #include <optional>
@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "hearsay/config.h"
-#include "sim/faults/faults.h"
 #include "sim/driver/network.h"
+#include "sim/faults/faults.h"
 
 namespace hearsay::sim {
 
@@ -35,15 +35,16 @@ struct ClusterPlan {
   // until the end of the run.
   Duration count_from{};
   std::optional<Duration> count_until{};
-  // The inputs of this node are recorded. A new node that gets them must do the same (sim/recorder).
+  // The inputs of this node are recorded. A new node that gets them must do the same (sim/driver/recorder).
   std::optional<Place> taped{};
   std::vector<Zone> zones{};
   bool zoned = false;  // the nodes know their zones (Config::zone); otherwise only the network has them
-  // The nodes keep data directories as agents do (sim/agents). Voters, services and some faults imply it.
+  // The nodes keep data directories as agents do (sim/cluster/agents). Voters, services and some faults imply it.
   bool data_dirs = false;
   Duration disk_delay = std::chrono::milliseconds(5);  // the average time of a write to a data directory
   std::size_t voters = 0;                              // the first nodes elect one of themselves
   std::size_t services = 0;                            // the first nodes offer an instance of one service
+  std::size_t ephemeral = 0;                           // this many of `nodes`, counted from the end, are ephemeral
   bool identities = false;                             // the nodes adopt identities once all have joined
   bool thief = false;                                  // ... and somebody lies with a stolen one
   bool limited_roles = false;                          // ... and only the first one may write every key
@@ -62,6 +63,6 @@ inline constexpr std::size_t kClusterNodesMax = 20000;
 
 // All that is wrong with a plan; empty: it can run. Keys are those of plan files, such as "cluster.nodes" and
 // "fault[2].at", and those of the agent's configuration.
-std::vector<ConfigFault> faults_of(const ClusterPlan& plan);
+std::vector<ConfigFault> validate_plan(const ClusterPlan& plan);
 
 }  // namespace hearsay::sim

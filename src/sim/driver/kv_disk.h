@@ -21,7 +21,7 @@ class KvDisk {
       known_[{known.writer, known.life}] = known;
       if (known.is_empty()) known_.erase({known.writer, known.life});
     }
-    for (const FormerKv& one : what.former) former_[one.number] = one;
+    for (const FormerKv& former : what.former) former_[former.number] = former;
     for (const std::uint64_t number : what.former_forgotten) former_.erase(number);
   }
   std::shared_ptr<const KvToKeep> all() const {
@@ -30,7 +30,7 @@ class KvDisk {
     kept->horizon = horizon_;
     for (const auto& [key, entry] : entries_) kept->entries.push_back(entry);
     for (const auto& [writer, known] : known_) kept->known.push_back(known);
-    for (const auto& [number, one] : former_) kept->former.push_back(one);
+    for (const auto& [number, former] : former_) kept->former.push_back(former);
     return kept;
   }
 

@@ -69,10 +69,10 @@ TEST(Network, what_is_not_used_draws_nothing) {
   options.corrupt = 0.5;
   Network rough(base::Rng(7), options);
   for (int i = 0; i < 1000; ++i) {
-    const auto one = plain.carry(0, 1, 100, kNow);
-    const auto other = rough.carry(0, 1, 100, kNow);
-    ASSERT_EQ(one.lost, other.lost);
-    ASSERT_EQ(one.delay, other.delay);
+    const auto first = plain.carry(0, 1, 100, kNow);
+    const auto second = rough.carry(0, 1, 100, kNow);
+    ASSERT_EQ(first.lost, second.lost);
+    ASSERT_EQ(first.delay, second.delay);
   }
 }
 

@@ -28,7 +28,7 @@ class Recorder {
   };
   struct Undelivered {
     Address to;
-    NetFault fault = NetFault::refused;
+    NetFault error = NetFault::refused;
   };
   struct Tick {};
 
@@ -70,7 +70,7 @@ class Recorder {
   static void feed(Node& node, Now now, const Command& input) { node.on_command(now, input); }
   static void feed(Node& node, Now now, const Answer& input) { node.on_reply(now, input.call, input.reply); }
   static void feed(Node& node, Now now, const Undelivered& input) {
-    node.on_send_failed(now, input.to, input.fault);
+    node.on_send_failed(now, input.to, input.error);
   }
   static void feed(Node& node, Now now, Tick) { node.on_time(now); }
 

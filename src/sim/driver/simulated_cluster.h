@@ -40,7 +40,7 @@ class SimulatedCluster {
   explicit SimulatedCluster(const Options& options);
   ~SimulatedCluster();
 
-  // Takes the place of the nodes' simple disks (sim/agents).
+  // Takes the place of the nodes' simple disks (sim/cluster/agents).
   class Driver {
    public:
     virtual ~Driver() = default;
@@ -120,7 +120,7 @@ class SimulatedCluster {
   std::size_t size() const { return actors_.size(); }
   Network& network() { return network_; }
 
-  // Records all inputs and actions of one node; see sim/recorder.
+  // Records all inputs and actions of one node; see sim/driver/recorder.
   void record(Place place, Recorder* recorder) {
     recorded_ = place;
     recorder_ = recorder;

@@ -85,7 +85,7 @@ TEST_F(SimulatedClusterTest, a_kernel_says_seldom_that_nobody_hears_a_datagram) 
   };
   ASSERT_EQ(ping(1), 1u);
   EXPECT_EQ(heard<Recorder::Undelivered>()[0].to, address_of(1));
-  EXPECT_EQ(heard<Recorder::Undelivered>()[0].fault, NetFault::refused);
+  EXPECT_EQ(heard<Recorder::Undelivered>()[0].error, NetFault::refused);
   EXPECT_EQ(ping(20), 6u) << "six at once";
   cluster_.restart(1);
   run_for(seconds(20));
@@ -181,7 +181,7 @@ TEST_F(SimulatedClusterTest, a_datagram_that_a_firewall_rejects_comes_back) {
   cluster_.network().reject(0, 1);
   run_for(seconds(10));
   ASSERT_FALSE(heard<Recorder::Undelivered>().empty());
-  EXPECT_EQ(heard<Recorder::Undelivered>()[0].fault, NetFault::refused);
+  EXPECT_EQ(heard<Recorder::Undelivered>()[0].error, NetFault::refused);
 }
 
 TEST_F(SimulatedClusterTest, without_descriptors_a_node_can_dial_nobody) {

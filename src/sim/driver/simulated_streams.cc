@@ -65,9 +65,9 @@ void SimulatedCluster::perform(Place place, const OpenStream& open) {
   const bool is_for_node = open.to == node_address;
   auto to = place_of(node_address);
   if (to && !is_for_node && !actors_[*to].ports.contains(open.to.port)) to.reset();
-  const auto failed = [&](Duration after, const char* why, NetFault fault) {
-    arrive(place, after, [this, place, id = open.stream, why, fault](Actor& actor) {
-      tell(actor, place, StreamInput{StreamFailed{id, why, fault}});
+  const auto failed = [&](Duration after, const char* why, NetFault error) {
+    arrive(place, after, [this, place, id = open.stream, why, error](Actor& actor) {
+      tell(actor, place, StreamInput{StreamFailed{id, why, error}});
     });
   };
   if (actors_[place].starved) return failed({}, "too many open files", NetFault::own);
@@ -79,16 +79,16 @@ void SimulatedCluster::perform(Place place, const OpenStream& open) {
   Actor& acceptor = actors_[*to];
   if (!is_for_node && (!acceptor.ports[open.to.port] || network_.is_rejected(place, *to)))
     return failed(there_and_back(), "connection refused", NetFault::refused);
-  if (!is_for_node || (!listens(acceptor) && acceptor.forwarded)) {
+  const auto opened_and_closed = [&](Duration open_for, const char* why) {
     const Duration after = there_and_back();
     arrive(place, after, [this, place, id = open.stream, peer = open.to](Actor& actor) {
       tell(actor, place, StreamInput{StreamOpened{id, peer, false}});
     });
-    arrive(place, after + kForwarderLooks, [this, place, id = open.stream](Actor& actor) {
-      tell(actor, place, StreamInput{StreamClosed{id, ""}});
+    arrive(place, after + open_for, [this, place, id = open.stream, why](Actor& actor) {
+      tell(actor, place, StreamInput{StreamClosed{id, why}});
     });
-    return;
-  }
+  };
+  if (!is_for_node || (!listens(acceptor) && acceptor.forwarded)) return opened_and_closed(kForwarderLooks, "");
   if (!listens(acceptor) || network_.is_rejected(place, *to)) {
     return failed(there_and_back(), "connection refused", NetFault::refused);
   }
@@ -98,7 +98,7 @@ void SimulatedCluster::perform(Place place, const OpenStream& open) {
   }
   const bool admitted = acceptor.inbound < acceptor.config.limits.streams_max;
   if (!admitted && acceptor.waiting.size() >= kWaitingMax) {
-    return failed(there_and_back(), "reset by the peer", NetFault::unreachable);
+    return opened_and_closed({}, "reset by the peer");
   }
   auto link = std::make_shared<Link>(Link{place, *to, open.stream, StreamId{2 * ++accepted_ + 1}});
   link->admitted = admitted;

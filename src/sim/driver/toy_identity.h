@@ -44,10 +44,10 @@ class ToyIdentity : public IdentityCrypto {
 
  private:
   template <class Out>
-  static Out mix(ByteView one, ByteView other) {
+  static Out mix(ByteView first, ByteView second) {
     base::Hasher hasher;
-    hasher.add(one);
-    hasher.add(other);
+    hasher.add(first);
+    hasher.add(second);
     base::Rng stream(hasher.value());
     Out out{};
     for (std::uint8_t& byte : out) byte = static_cast<std::uint8_t>(stream.next());

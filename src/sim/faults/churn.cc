@@ -1,5 +1,5 @@
-// The part of sim/fault_injector that starts and ends short-lived nodes, the *visitors* (Fault::What::churn). What
-// they do in between is in sim/features/visits.
+// The part of sim/faults/fault_injector that starts and ends short-lived nodes, the *visitors*
+// (Fault::What::churn). What they do in between is in sim/features/visits.
 #include <algorithm>
 #include <memory>
 

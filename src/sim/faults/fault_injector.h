@@ -1,5 +1,5 @@
 // Creates the nodes of an experiment and applies its faults: starts, joins, crashes, pauses, partitions. Faults
-// happen at their times on the plan's clock. sim/measure measures the consequences.
+// happen at their times on the plan's clock. sim/measure/measure measures the consequences.
 #pragma once
 
 #include <functional>
@@ -11,9 +11,9 @@
 
 #include "hearsay/kv.h"
 #include "sim/cluster/agents.h"
-#include "sim/measure/measure.h"
 #include "sim/cluster/plan.h"
 #include "sim/driver/simulated_cluster.h"
+#include "sim/measure/measure.h"
 
 namespace hearsay::sim {
 

@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "sim/cluster/cluster.h"
-#include "sim/faults/fault_injector.h"
 #include "sim/driver/simulated_cluster.h"
+#include "sim/faults/fault_injector.h"
 
 namespace hearsay::sim {
 namespace {
@@ -22,7 +22,7 @@ ClusterReport run(std::size_t nodes, Duration duration, std::vector<Fault> fault
   plan.duration = duration;
   plan.faults = std::move(faults);
   plan.taped = 0;
-  EXPECT_TRUE(faults_of(plan).empty()) << faults_of(plan)[0].cause;
+  EXPECT_TRUE(validate_plan(plan).empty()) << validate_plan(plan)[0].cause;
   auto report = run_cluster(plan, keep_going);
   EXPECT_EQ(report.disagreement, "");
   for (const auto& violation : report.violations) ADD_FAILURE() << violation;

@@ -62,6 +62,87 @@ constexpr std::int64_t kDriftMax = 100'000;  // millionths: ten per cent, far mo
 
 std::string text(Duration duration) { return std::to_string(duration / std::chrono::seconds(1)) + " s"; }
 
+// Checks whom the fault hits.
+void add_subject_errors(const Fault& fault, std::size_t nodes, std::vector<FaultError>& errors) {
+  const auto check_node = [&](const char* key, Place place) {
+    if (place < nodes) return;
+    errors.push_back({key, "there is no node " + std::to_string(place),
+                      "with " + std::to_string(nodes) + " nodes the last one is " + std::to_string(nodes - 1)});
+  };
+  switch (kind_of(fault.what).subject) {
+    case Subject::node:
+      check_node("node", fault.place);
+      break;
+    case Subject::group:
+      check_node("nodes", fault.place);
+      if (fault.other > fault.place)
+        errors.push_back({"nodes", "the last node stands before the first", "swap them"});
+      if (!fault.against) break;
+      check_node("against", fault.against->second);
+      if (fault.against->first > fault.against->second) {
+        errors.push_back({"against", "the last node stands before the first", "swap them"});
+      } else if (fault.against->first <= fault.place && fault.other <= fault.against->second) {
+        errors.push_back({"against", "some nodes are on both sides", "name other nodes"});
+      }
+      break;
+    case Subject::link:
+      check_node("from", fault.place);
+      check_node("to", fault.other);
+      if (fault.place != fault.other) break;
+      errors.push_back(
+          {"to",
+           fault.what == Fault::What::one_way ? "a node has no link to itself" : "a node cannot remove itself",
+           "choose another node"});
+      break;
+    case Subject::share:
+      if (!(fault.share >= 0 && fault.share <= 1))
+        errors.push_back({"share", "it is not in 0 .. 1", "0.1 means 10 %"});
+      break;
+    case Subject::count:
+      if (fault.count < 1 || fault.count > kNewcomersMax) {
+        errors.push_back(
+            {"count", std::to_string(fault.count) + " new nodes", "choose 1 to " + std::to_string(kNewcomersMax)});
+      }
+      break;
+  }
+}
+
+// Checks the further parameter that some kinds of fault have.
+void add_extra_errors(const Fault& fault, std::vector<FaultError>& errors) {
+  switch (kind_of(fault.what).extra) {
+    case Extra::none:
+      break;
+    case Extra::period:
+      if (fault.amount < std::chrono::milliseconds(1)) {
+        errors.push_back({"period", "it does not say how long a turn is", "give a time, such as 5s"});
+      } else if (fault.lasts / fault.amount > static_cast<std::int64_t>(kTurnsMax)) {
+        errors.push_back(
+            {"period", "these are over " + std::to_string(kTurnsMax) + " turns", "choose longer ones"});
+      }
+      break;
+    case Extra::takes:
+      if (fault.amount <= Duration{} || fault.amount > std::chrono::minutes(1)) {
+        errors.push_back({"takes", "that is no time that it may take", "choose up to 1m, such as 20ms"});
+      }
+      break;
+    case Extra::by:
+      if (fault.amount == Duration{} || fault.amount > std::chrono::hours(24 * 365) ||
+          fault.amount < -std::chrono::hours(24 * 365)) {
+        errors.push_back({"by", "the clock is not set to another time", "choose up to a year, such as 1h or -1h"});
+      }
+      break;
+    case Extra::window:
+      if (fault.amount < Duration{}) errors.push_back({"window", "it is negative", "0s means all at once"});
+      break;
+    case Extra::ppm:
+      if (fault.ppm == 0 || fault.ppm > kDriftMax || fault.ppm < -kDriftMax) {
+        errors.push_back(
+            {"ppm", std::to_string(fault.ppm) + " millionths", "choose up to 100000 either way, such as 200"});
+      }
+      break;
+  }
+}
+
 }  // namespace
 
 const FaultKind& kind_of(Fault::What what) {
@@ -88,91 +169,25 @@ std::optional<Fault::What> fault_named(std::string_view name) {
   return std::nullopt;
 }
 
-std::vector<FaultComplaint> complaints_of(const Fault& fault, std::size_t nodes, Duration duration) {
-  std::vector<FaultComplaint> complaints;
+std::vector<FaultError> validate_fault(const Fault& fault, std::size_t nodes, Duration duration) {
+  std::vector<FaultError> errors;
   const FaultKind& kind = kind_of(fault.what);
-  const auto complain = [&](const char* key, const std::string& cause, std::string cure) {
-    complaints.push_back({key, std::string(kind.name) + ": " + cause, std::move(cure)});
-  };
-  const auto check_node = [&](const char* key, Place place) {
-    if (place < nodes) return;
-    complain(key, "there is no node " + std::to_string(place),
-             "with " + std::to_string(nodes) + " nodes the last one is " + std::to_string(nodes - 1));
-  };
-  switch (kind.subject) {
-    case Subject::node:
-      check_node("node", fault.place);
-      break;
-    case Subject::group:
-      check_node("nodes", fault.place);
-      if (fault.other > fault.place) complain("nodes", "the last node stands before the first", "swap them");
-      if (!fault.against) break;
-      check_node("against", fault.against->second);
-      if (fault.against->first > fault.against->second) {
-        complain("against", "the last node stands before the first", "swap them");
-      } else if (fault.against->first <= fault.place && fault.other <= fault.against->second) {
-        complain("against", "some nodes are on both sides", "name other nodes");
-      }
-      break;
-    case Subject::link:
-      check_node("from", fault.place);
-      check_node("to", fault.other);
-      if (fault.place != fault.other) break;
-      complain("to",
-               fault.what == Fault::What::one_way ? "a node has no link to itself" : "a node cannot remove itself",
-               "choose another node");
-      break;
-    case Subject::share:
-      if (!(fault.share >= 0 && fault.share <= 1)) complain("share", "it is not in 0 .. 1", "0.1 means 10 %");
-      break;
-    case Subject::count:
-      if (fault.count < 1 || fault.count > kNewcomersMax) {
-        complain("count", std::to_string(fault.count) + " new nodes",
-                 "choose 1 to " + std::to_string(kNewcomersMax));
-      }
-      break;
-  }
+  add_subject_errors(fault, nodes, errors);
   if (fault.at < Duration{} || fault.at >= duration) {
-    complain("at", "it happens at " + text(fault.at), "the run ends after " + text(duration));
+    errors.push_back({"at", "it happens at " + text(fault.at), "the run ends after " + text(duration)});
   }
   if (kind.lasts == Lasts::must && fault.lasts <= Duration{}) {
-    complain("lasts", "it does not say for how long", "give a time, such as 5s");
+    errors.push_back({"lasts", "it does not say for how long", "give a time, such as 5s"});
   }
-  switch (kind.extra) {
-    case Extra::none:
-      break;
-    case Extra::period:
-      if (fault.amount < std::chrono::milliseconds(1)) {
-        complain("period", "it does not say how long a turn is", "give a time, such as 5s");
-      } else if (fault.lasts / fault.amount > static_cast<std::int64_t>(kTurnsMax)) {
-        complain("period", "these are over " + std::to_string(kTurnsMax) + " turns", "choose longer ones");
-      }
-      break;
-    case Extra::takes:
-      if (fault.amount <= Duration{} || fault.amount > std::chrono::minutes(1)) {
-        complain("takes", "that is no time that it may take", "choose up to 1m, such as 20ms");
-      }
-      break;
-    case Extra::by:
-      if (fault.amount == Duration{} || fault.amount > std::chrono::hours(24 * 365) ||
-          fault.amount < -std::chrono::hours(24 * 365)) {
-        complain("by", "the clock is not set to another time", "choose up to a year, such as 1h or -1h");
-      }
-      break;
-    case Extra::window:
-      if (fault.amount < Duration{}) complain("window", "it is negative", "0s means all at once");
-      break;
-    case Extra::ppm:
-      if (fault.ppm == 0 || fault.ppm > kDriftMax || fault.ppm < -kDriftMax) {
-        complain("ppm", std::to_string(fault.ppm) + " millionths", "choose up to 100000 either way, such as 200");
-      }
-      break;
-  }
+  add_extra_errors(fault, errors);
+  // A swizzle cuts and heals each link by itself, so its cost grows with the product of both sides.
   if (fault.what == Fault::What::swizzle && fault.place < nodes && fault.other <= fault.place) {
     const std::size_t inside = fault.place - fault.other + 1;
-    if (inside * (nodes - inside) > kLinksMax) complain("nodes", "these are too many links", "choose fewer nodes");
+    if (inside * (nodes - inside) > kLinksMax)
+      errors.push_back({"nodes", "these are too many links", "choose fewer nodes"});
   }
-  return complaints;
+  for (FaultError& error : errors) error.cause = std::string(kind.name) + ": " + error.cause;
+  return errors;
 }
 
 }  // namespace hearsay::sim

@@ -1,4 +1,5 @@
-// The faults that can happen in a simulated cluster. sim/fault_injector applies them to the nodes and the network.
+// The faults that can happen in a simulated cluster. sim/faults/fault_injector applies them to the nodes and the
+// network.
 #pragma once
 
 #include <cstdint>
@@ -43,7 +44,7 @@ struct Fault {
     event,         // it sends a user event, now and then one that is larger than a packet
     query,         // it asks all members something, or one of them
     kv,            // it writes the shared configuration: like `write`, now and then a value larger than a packet
-    // The rest needs data directories (sim/agents).
+    // The rest needs data directories (sim/cluster/agents).
     stop,            // it ends in order, and is back after `lasts`
     crash_on_write,  // it crashes during one of its writes within `lasts`, and is back after that time
     power_cut,    // this share of the machines loses its power at once. Each is back after `lasts`, within `amount`
@@ -101,12 +102,12 @@ inline const char* name_of(Fault::What what) { return kind_of(what).name; }
 std::optional<Fault::What> fault_named(std::string_view name);
 
 // One thing wrong with a fault. `key` is the field as in plan files: "node", "at", ...
-struct FaultComplaint {
+struct FaultError {
   std::string key;
   std::string cause;
   std::string cure;
 };
 // All that is wrong with the fault in a cluster of this size and a plan of this duration.
-std::vector<FaultComplaint> complaints_of(const Fault& fault, std::size_t nodes, Duration duration);
+std::vector<FaultError> validate_fault(const Fault& fault, std::size_t nodes, Duration duration);
 
 }  // namespace hearsay::sim

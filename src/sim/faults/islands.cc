@@ -4,12 +4,12 @@
 
 namespace hearsay::sim {
 
-void Islands::meet(Place one, Place other) {
-  while (above_.size() <= std::max(one, other)) above_.push_back(above_.size());
-  const Place left = root(one);
-  const Place right = root(other);
+void Islands::meet(Place first, Place second) {
+  while (above_.size() <= std::max(first, second)) above_.push_back(above_.size());
+  const Place left = root(first);
+  const Place right = root(second);
   above_[std::max(left, right)] = std::min(left, right);
-  above_[one] = above_[other] = std::min(left, right);
+  above_[first] = above_[second] = std::min(left, right);
 }
 
 bool Islands::are_one(std::size_t places) const {

@@ -12,8 +12,8 @@ namespace hearsay::sim {
 class Islands {
  public:
   // One node can contact the other. One direction is enough, because the contacted node learns of the other.
-  void meet(Place one, Place other);
-  bool share(Place one, Place other) const { return root(one) == root(other); }
+  void meet(Place first, Place second);
+  bool share(Place first, Place second) const { return root(first) == root(second); }
   bool are_one(std::size_t places) const;
 
  private:

@@ -1,5 +1,5 @@
-// The first ClusterPlan::voters nodes elect one of themselves, and keep their votes on their disks. Checks the
-// promises of docs/leader.md, and measures for how long nobody leads.
+// The first ClusterPlan::voters nodes elect one of themselves, and keep their votes on their disks. Checks "Leaders
+// and failover" of docs/guarantees.md, and measures for how long nobody leads.
 #include <algorithm>
 #include <map>
 #include <set>

@@ -1,5 +1,5 @@
 // Members fire events and wait for them, and handlers run at once for each event that an agent passes on. Checks
-// the guarantees of docs/events.md.
+// "Events and queries" of docs/guarantees.md.
 #include "hearsay/events.h"
 
 #include <algorithm>
@@ -36,7 +36,7 @@ class HandledEvents final : public Feature {
     machine.runs = false;
     if (in_order) return owe_known(place);
     machine.disturbed_at = fired_;
-    std::erase_if(machine.owed, [](const auto& one) { return !one.second.outlives_crash; });
+    std::erase_if(machine.owed, [](const auto& entry) { return !entry.second.outlives_crash; });
     // A crash between the sync and the start of a handler loses that run. No design does both in one step, and the
     // other order would run it twice.
     const auto& record = agents_.disk(place).directory.state->events->handled;

@@ -1,5 +1,5 @@
-// One thing that applications and operators do with simulated agents, and the checks of what the manual promises
-// about it. One feature per file.
+// One thing that applications and operators do with simulated agents, and the checks of what docs/guarantees.md
+// promises about it. One feature per file.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // Members announce files, and say which they have. In the end all know the same files, and that all have them. The
-// pieces travel in sim/file_spread; here a member has a file a second after it has heard of it.
+// pieces travel in sim/files/file_spread; here a member has a file a second after it has heard of it.
 #include <algorithm>
 #include <map>
 #include <set>

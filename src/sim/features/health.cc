@@ -1,5 +1,5 @@
 // The first ClusterPlan::services nodes each offer an instance of one service, whose check may fail. Checks
-// "Guarantees and limits" of docs/services.md, and measures for how long dead instances are handed out.
+// "Services" of docs/guarantees.md, and measures for how long dead instances are handed out.
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -24,10 +24,10 @@ constexpr Duration kRefusedOutMax = std::chrono::seconds(3);
 constexpr Duration kLastWordsMax = std::chrono::seconds(2);
 
 // Whether a fault may make one of these two nodes doubt the other at this time.
-bool is_disturbed(const ClusterPlan& plan, Duration at, Place one, Place other) {
+bool is_disturbed(const ClusterPlan& plan, Duration at, Place first, Place second) {
   return std::ranges::any_of(plan.faults, [&](const Fault& fault) {
     if (at < fault.at || at > fault.at + fault.lasts) return false;
-    const auto is_hit = [&](Place place) { return place == one || place == other; };
+    const auto is_hit = [&](Place place) { return place == first || place == second; };
     const FaultKind::Subject subject = kind_of(fault.what).subject;
     if (subject == FaultKind::Subject::link) return is_hit(fault.place) || is_hit(fault.other);
     return subject != FaultKind::Subject::node || is_hit(fault.place);
@@ -177,8 +177,8 @@ class ServiceHealth final : public Feature {
   static std::uint16_t port_of(Place place) { return static_cast<std::uint16_t>(place + 1); }
 
   bool hands_out(Place place, Place owner) const {
-    return std::ranges::any_of(agents_.node(place).read(ReadInstances{name_of(owner)}), [](const auto& one) {
-      return one.service == kOffered && one.overall() != Health::critical;
+    return std::ranges::any_of(agents_.node(place).read(ReadInstances{name_of(owner)}), [](const auto& instance) {
+      return instance.service == kOffered && instance.overall() != Health::critical;
     });
   }
 
@@ -255,20 +255,20 @@ class ServiceHealth final : public Feature {
     const Node& node = agents_.node(place);
     const auto view = node.read(ReadService{kOffered});
     if (view == nullptr) return;
-    for (const FoundInstance& one : view->instances) {
-      const Place owner = one.port - std::size_t{1};
-      const auto member = node.member(one.member);
-      if (!member || one.member != name_of(owner))
-        return agents_.found(place, "an instance belongs to the member that registered it", one.member);
-      const bool is_out = one.member_health == Health::critical;
+    for (const FoundInstance& instance : view->instances) {
+      const Place owner = instance.port - std::size_t{1};
+      const auto member = node.member(instance.member);
+      if (!member || instance.member != name_of(owner))
+        return agents_.found(place, "an instance belongs to the member that registered it", instance.member);
+      const bool is_out = instance.member_health == Health::critical;
       check_silence(place, owner, is_out);
       if (!is_out && (member->status == Status::failed || member->unreachable_since))
-        agents_.found(place, "instances of failed and unreachable members are critical", one.member);
+        agents_.found(place, "instances of failed and unreachable members are critical", instance.member);
       if (!is_out || member->status != Status::alive || member->unreachable_since || !agents_.runs(owner) ||
           is_disturbed(agents_.plan(), agents_.clock(), place, owner)) {
         left_out_.erase({place, owner});
       } else if ((left_out_[{place, owner}] += std::chrono::seconds(1)) == kHealthyAgainMax) {
-        agents_.found(place, "the instance of a healthy member is handed out", one.member);
+        agents_.found(place, "the instance of a healthy member is handed out", instance.member);
       }
     }
   }

@@ -4,9 +4,9 @@
 
 #include "base/base64.h"
 #include "sim/cluster/agents.h"
+#include "sim/driver/toy_identity.h"
 #include "sim/features/feature.h"
 #include "sim/features/roles.h"
-#include "sim/driver/toy_identity.h"
 
 namespace hearsay::sim {
 namespace {

@@ -1,6 +1,6 @@
-// Operators rotate, install, use and remove keys, often two of them at once. Checks the promises of
-// docs/operating.md: a known member keeps the keys that it needs, unless a command has named it; and a rotation can
-// always be finished.
+// Operators rotate, install, use and remove keys, often two of them at once. Checks "Rotation of a shared key" of
+// docs/guarantees.md: a known member keeps the keys that it needs, unless a command has named it; and a rotation
+// can always be finished.
 //
 // Members that were named, or that nobody knew, get a keyring file from the operator as soon as they need it.
 // Keyring files are kept apart from the data directory, so they survive its loss.
@@ -67,9 +67,9 @@ class KeyChanges final : public Feature {
 
   void on_notice(Place place, const Notice& notice) override {
     if (const auto* named = notice.as<MembersLeftOut>()) {
-      for (const LeftOutMember& one : named->members) {
-        protected_.erase(one.name);
-        named_.insert(one.name);
+      for (const LeftOutMember& member : named->members) {
+        protected_.erase(member.name);
+        named_.insert(member.name);
       }
     }
     if (const auto* change = notice.as<MemberChange>()) follow_end(place, change->member);
@@ -103,8 +103,8 @@ class KeyChanges final : public Feature {
     for (auto& byte : key) byte = static_cast<std::uint8_t>(rng.next());
     return key;
   }
-  static bool can_talk(const Keyring& one, const Keyring& other) {
-    return std::ranges::count(one, other.front()) != 0 && std::ranges::count(other, one.front()) != 0;
+  static bool can_talk(const Keyring& first, const Keyring& second) {
+    return std::ranges::count(first, second.front()) != 0 && std::ranges::count(second, first.front()) != 0;
   }
 
   bool is_up(Place place) { return place < agents_.cluster().size() && agents_.cluster().is_up(place); }

@@ -1,4 +1,5 @@
-// Operators write the shared configuration, sometimes with --wait. Checks "Guarantees and limits" of docs/kv.md.
+// Operators write the shared configuration, sometimes with --wait. Checks "The key-value store" of
+// docs/guarantees.md.
 #include "hearsay/kv.h"
 
 #include <algorithm>
@@ -6,8 +7,8 @@
 #include <set>
 #include <utility>
 
-#include "sim/cluster/agents.h"
 #include "sim/checkers/keys_in_doubt.h"
+#include "sim/cluster/agents.h"
 #include "sim/features/roles.h"
 
 namespace hearsay::sim {
@@ -139,8 +140,8 @@ class KvFeature final : public Feature {
   Versions history_of(Place place) const {
     Versions values;
     for (const char* key : kKeys) {
-      for (const KvUpdate& one : agents_.node(place).read(ReadKvHistory{key})) {
-        if (one.value) values.emplace(key, one.version);
+      for (const KvUpdate& update : agents_.node(place).read(ReadKvHistory{key})) {
+        if (update.value) values.emplace(key, update.version);
       }
     }
     return values;
@@ -232,8 +233,8 @@ class KvFeature final : public Feature {
   }
 
   bool have_met_and_differ(const std::vector<Place>& running) const {
-    const auto sees = [&](Place one, Place other) {
-      const auto seen = agents_.node(one).member(name_of(other));
+    const auto sees = [&](Place first, Place second) {
+      const auto seen = agents_.node(first).member(name_of(second));
       return seen && seen->status == Status::alive && !seen->unreachable_since;
     };
     std::map<Place, std::uint64_t> hashes;

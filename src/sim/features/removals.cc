@@ -28,7 +28,7 @@ class Removals final : public Feature {
   }
 
   void on_started(Place place) override {
-    std::erase_if(removals_, [&](const Removal& one) { return one.subject == place; });
+    std::erase_if(removals_, [&](const Removal& removal) { return removal.subject == place; });
     for (Removal& removal : removals_) removal.knowers.erase(place);
   }
 

@@ -1,5 +1,5 @@
 // Owners revoke members, change their roles and replace each other, on any node and through all faults. The members
-// do not run, so other features are not disturbed. Checks "Restrictions only accumulate" of docs/identity.md.
+// do not run, so other features are not disturbed. Checks that restrictions only accumulate (docs/guarantees.md).
 #include <algorithm>
 #include <map>
 

@@ -21,7 +21,7 @@ using WithdrawnKeys = std::map<Place, std::size_t>;
 // At first, each key is left to two thirds of the nodes.
 inline bool may_write(const ClusterPlan& plan, const WithdrawnKeys& withdrawn, Place place, std::size_t key) {
   if (!plan.limited_roles || place == 0) return true;
-  const auto write_of = [](std::size_t one) { return std::max<std::size_t>(one, 1); };
+  const auto write_of = [](std::size_t index) { return std::max<std::size_t>(index, 1); };
   const auto lost = withdrawn.find(place);
   return (place + write_of(key)) % 3 != 0 && (lost == withdrawn.end() || write_of(lost->second) != write_of(key));
 }

@@ -1,5 +1,5 @@
-// Checks the promises of docs/rollouts.md with only what a user knows: which versions were written, which machine
-// ran which, what happened to the machines, and what `hearsay rollout status` printed.
+// Checks what docs/guarantees.md promises about rollouts, with only what a user knows: which versions were written,
+// which machine ran which, what happened to the machines, and what `hearsay rollout status` printed.
 #pragma once
 
 #include <map>

@@ -1,6 +1,6 @@
 // A thief has a key with a limited role, and reads all datagrams. It lies with that key until long after an owner
-// has revoked it. Checks "With identities" of SECURITY.md. The other features find the harm that its lies do to
-// them.
+// has revoked it. Checks "Identities and access" of docs/guarantees.md. The other features find the harm that its
+// lies do to them.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -139,8 +139,8 @@ class Theft final : public Feature {
   // From its own address or the mask's, directly or as if through a gateway.
   void send(Place to, const Thief::Mask& as, const Thief::Messages& messages) {
     if (!agents_.runs(to)) return;
-    for (const Bytes& one : messages) {
-      const Bytes message = rng_.chance(0.3) ? Thief::relayed(as, name_of(to), one) : one;
+    for (const Bytes& bytes : messages) {
+      const Bytes message = rng_.chance(0.3) ? Thief::relayed(as, name_of(to), bytes) : bytes;
       agents_.cluster().intrude(to, rng_.chance(0.5) ? as.address : self_.address,
                                 thief_->seal(name_of(to), agents_.node(to).read(engine::ReadLinkKey{}), message));
     }
@@ -185,8 +185,9 @@ class Theft final : public Feature {
   }
 
   bool is_revoked_at(Place place) const {
-    return std::ranges::any_of(agents_.node(place).read(ReadIdentities{}).members,
-                               [](const Identity& one) { return one.revoked && one.name == kStolen; });
+    return std::ranges::any_of(agents_.node(place).read(ReadIdentities{}).members, [](const Identity& identity) {
+      return identity.revoked && identity.name == kStolen;
+    });
   }
 
   // A visitor that returns with an empty disk has a new key, and its admitter revokes the old one.
@@ -197,9 +198,10 @@ class Theft final : public Feature {
   }
 
   void check(Place place) {
-    for (const Identity& one : agents_.node(place).read(ReadIdentities{}).members) {
-      if (one.name == "invented" || (one.revoked && one.name != kStolen && !has_been_replaced(one)))
-        agents_.found(place, "only admitters and owners admit and revoke", one.name);
+    for (const Identity& identity : agents_.node(place).read(ReadIdentities{}).members) {
+      if (identity.name == "invented" ||
+          (identity.revoked && identity.name != kStolen && !has_been_replaced(identity)))
+        agents_.found(place, "only admitters and owners admit and revoke", identity.name);
     }
     if (saved_.contains(place) && !is_revoked_at(place)) agents_.found(place, "a revocation stays", kStolen);
   }

@@ -1,5 +1,5 @@
 // Short-lived members wait until they are ready, publish a value, write a key, and delete that of an earlier one.
-// Checks the promises of docs/autoscaling.md: ready means complete, an orderly end loses no write, and nothing
+// Checks these promises of docs/guarantees.md: ready means complete, an orderly end loses no write, and nothing
 // piles up.
 #include <algorithm>
 #include <map>
@@ -27,6 +27,8 @@ class Visits final : public Feature {
 
   void configure(Place place, Config& config) override {
     if (agents_.is_visitor(place)) config.ephemeral = place % 2 == 0;
+    const ClusterPlan& plan = agents_.plan();
+    if (place < plan.nodes && place >= plan.nodes - plan.ephemeral) config.ephemeral = true;
   }
 
   void on_started(Place place) override {

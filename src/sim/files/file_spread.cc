@@ -62,7 +62,7 @@ class FileRun {
   void at(Time time, std::function<void()> work) { events_.push({time, ++numbers_, std::move(work)}); }
   static std::string name_of(std::size_t machine) { return std::to_string(machine); }
   std::string zone_of(std::size_t machine) const { return std::to_string(machine % plan_.zones); }
-  bool are_far(std::size_t one, std::size_t other) const { return one % plan_.zones != other % plan_.zones; }
+  bool are_far(std::size_t first, std::size_t second) const { return first % plan_.zones != second % plan_.zones; }
   Duration latency(std::size_t from, std::size_t to) const {
     return are_far(from, to) ? plan_.far_latency : plan_.latency;
   }
@@ -315,10 +315,11 @@ FileReport FileRun::report() const {
   out.bound = time_for(bytes_of(0), 0) * (pieces_ + hops - 2) + time_for(bytes_of(pieces_ - 1), 0);
   std::map<Role, std::vector<Duration>> times;
   for (std::size_t machine = 1; machine < machines_.size(); ++machine) {
-    const Machine& one = machines_[machine];
-    if (one.role == Role::dying && one.swarm == nullptr) ++out.died;
-    times[one.role].push_back(one.done.value_or(Duration::max()));
-    if (one.role != Role::wrong && one.role != Role::silent && one.role != Role::dying && blamed_.contains(machine))
+    const Machine& host = machines_[machine];
+    if (host.role == Role::dying && host.swarm == nullptr) ++out.died;
+    times[host.role].push_back(host.done.value_or(Duration::max()));
+    if (host.role != Role::wrong && host.role != Role::silent && host.role != Role::dying &&
+        blamed_.contains(machine))
       ++out.blamed_wrongly;
   }
   const auto when = [&](Role role, std::size_t percent) -> std::optional<Duration> {

@@ -8,6 +8,7 @@
 #include "services/identity/file.h"
 #include "services/kv/proof.h"
 #include "services/state/proof.h"
+#include "wire/encoded.h"
 #include "wire/envelope.h"
 #include "wire/identity_messages.h"
 #include "wire/kv.h"
@@ -23,14 +24,6 @@ namespace {
 
 using trust::Purpose;
 
-template <class Message>
-Bytes encoded(const Message& message) {
-  Bytes bytes;
-  base::ByteWriter out(bytes);
-  wire::encode(out, message);
-  return bytes;
-}
-
 // A question or an answer of a comparison whose entries `change` has edited. None: it is another kind of message,
 // or `change` has returned false.
 template <class Change>
@@ -40,8 +33,8 @@ std::optional<Bytes> changed_comparison(const wire::StreamMessage& message, Chan
     return std::nullopt;
   const auto changed = [&](auto decoded) -> std::optional<Bytes> {
     if (!decoded || !change(decoded->records)) return std::nullopt;
-    const Bytes whole = encoded(*decoded);
-    return encoded(wire::OnStream{ByteView(whole).subspan(1)});
+    const Bytes whole = wire::encoded(*decoded);
+    return wire::encoded(wire::OnStream{ByteView(whole).subspan(1)});
   };
   const auto type = static_cast<wire::HearsayType>(user->payload[1]);
   if (type == wire::HearsayType::kv_ask) return changed(wire::decode_kv_ask(user->payload.subspan(2)));
@@ -72,21 +65,21 @@ Bytes Thief::refusal_of(ByteView sealed, const IdentityKey& link_key) {
   base::ByteWriter(proven_link_key).raw(keys.prove(Purpose::link_key, link_key));
   wire::SessionRefusal refusal{wire::decode_pair_frame(sealed).value().head.session};
   refusal.proven_link_key = proven_link_key;
-  return encoded(refusal);
+  return wire::encoded(refusal);
 }
 
 Thief::Messages Thief::writes(const Mask& as, const std::string& name, WallTime now) {
   wire::UserEvent event{LamportTime{++number_}, name, {}};
-  const Bytes event_proof = keys.prove(Purpose::event, encoded(event));
+  const Bytes event_proof = keys.prove(Purpose::event, wire::encoded(event));
   event.proof = event_proof;
 
   wire::Query query{event.time, number_, as.address.ip_view(), as.address.port, as.name, {}, 0, 0, 1'000'000'000,
                     name,       {}};
-  const Bytes query_proof = keys.prove(Purpose::query, encoded(query));
+  const Bytes query_proof = keys.prove(Purpose::query, wire::encoded(query));
   query.proof = query_proof;
 
   const auto ms = static_cast<std::uint64_t>(now.time_since_epoch() / std::chrono::milliseconds(1));
-  Bytes news = encoded(wire::KvNews{0, {{name, "1", false, false, 0, as.name, number_, ms << 16}}});
+  Bytes news = wire::encoded(wire::KvNews{0, {{name, "1", false, false, 0, as.name, number_, ms << 16}}});
   base::ByteWriter(news).raw(keys.prove(Purpose::kv, ByteView(news).subspan(3)));
 
   // The same with a signature for the entry's proof.
@@ -94,14 +87,14 @@ Thief::Messages Thief::writes(const Mask& as, const std::string& name, WallTime 
   const Bytes signature =
       keys.prove(Purpose::kv_write, services::kv::WriteToSign(keys.crypto, proven.records, 0).text());
   proven.signature = ByteView(signature).last(sizeof(Signature));
-  Bytes proven_news = encoded(proven);
+  Bytes proven_news = wire::encoded(proven);
   base::ByteWriter(proven_news).raw(signature);
 
   wire::LeaderNews leader{{{.epoch = kEpochMax, .address = "10.0.0.9:1", .member = as.name, .name = name}}};
-  const Bytes leader_proof = keys.prove(Purpose::leader, encoded(leader));
+  const Bytes leader_proof = keys.prove(Purpose::leader, wire::encoded(leader));
   leader.leads[0].proof = as_text(leader_proof);
-  return {encoded(wire::User{encoded(event)}), encoded(wire::User{encoded(query)}), news, proven_news,
-          encoded(leader)};
+  return {wire::encoded(wire::User{wire::encoded(event)}), wire::encoded(wire::User{wire::encoded(query)}), news,
+          proven_news, wire::encoded(leader)};
 }
 
 Thief::Messages Thief::facts(const Mask& as) {
@@ -114,9 +107,9 @@ Thief::Messages Thief::facts(const Mask& as) {
              kNever);
   wire::StateDeltas deltas{false, {{}}};
   values.make_delta(as.name, {}, {}, 1000, deltas.deltas[0]);
-  return {encoded(wire::Alive{Incarnation{50}, as.name, as.address.ip_view(), as.address.port, meta,
-                              Versions{1, 5, 2, 2, 5, 5}}),
-          encoded(deltas)};
+  return {wire::encoded(wire::Alive{Incarnation{50}, as.name, as.address.ip_view(), as.address.port, meta,
+                                    Versions{1, 5, 2, 2, 5, 5}}),
+          wire::encoded(deltas)};
 }
 
 Bytes Thief::proof_of(const wire::LeaveIntent& leave) const {
@@ -124,13 +117,13 @@ Bytes Thief::proof_of(const wire::LeaveIntent& leave) const {
 }
 
 Thief::Messages Thief::removal(const Member& member, LamportTime time) const {
-  Messages messages{encoded(wire::Dead{member.incarnation, member.name, member.name})};
+  Messages messages{wire::encoded(wire::Dead{member.incarnation, member.name, member.name})};
   for (const bool prune : {false, true}) {
     wire::LeaveIntent leave{time, member.name, prune};
-    messages.push_back(encoded(wire::User{encoded(leave)}));
+    messages.push_back(wire::encoded(wire::User{wire::encoded(leave)}));
     const Bytes proof = proof_of(leave);
     leave.proof = proof;
-    messages.push_back(encoded(wire::User{encoded(leave)}));
+    messages.push_back(wire::encoded(wire::User{wire::encoded(leave)}));
   }
   return messages;
 }
@@ -155,11 +148,11 @@ std::optional<Bytes> Thief::table_with_removals(const wire::StreamMessage& messa
     prunes.push_back({name, time, UINT32_MAX});
     leaves.push_back({time, name, true, proofs.emplace_back(proof_of({time, name, true}))});
   }
-  Bytes state = encoded(*serf);
+  Bytes state = wire::encoded(*serf);
   base::ByteWriter out(state);
   wire::append_prunes(out, prunes, leaves);
   table.user_state = state;
-  return encoded(table);
+  return wire::encoded(table);
 }
 
 std::optional<Bytes> Thief::comparison_with_lies(const wire::StreamMessage& message, const std::string& self,
@@ -203,19 +196,20 @@ Thief::Messages Thief::twisted(const Mask& as, ByteView seen) {
     wire::VoteRequest request = *wire::decode_vote_request(seen.subspan(3));
     request.epoch = kEpoch;
     request.sender = as.name;
-    return {encoded(request), encoded(wire::VoteAnswer{as.name, request.name, request.kind, request.run,
-                                                       request.stamp, wire::VoteAnswer::Reply::old_epoch, kEpoch,
-                                                       request.lease_ms, request.list, request.list})};
+    return {wire::encoded(request),
+            wire::encoded(wire::VoteAnswer{as.name, request.name, request.kind, request.run, request.stamp,
+                                           wire::VoteAnswer::Reply::old_epoch, kEpoch, request.lease_ms,
+                                           request.list, request.list})};
   }
   const auto serf = wire::decode_serf(seen.subspan(1));
   const auto* query = serf ? std::get_if<wire::Query>(&*serf) : nullptr;
   if (query == nullptr) return {};
-  return {
-      encoded(wire::User{encoded(wire::QueryResponse{query->time, query->id, as.name, 0, as_bytes("forged")})})};
+  return {wire::encoded(
+      wire::User{wire::encoded(wire::QueryResponse{query->time, query->id, as.name, 0, as_bytes("forged")})})};
 }
 
 Bytes Thief::relayed(const Mask& as, const std::string& to, ByteView message) {
-  return encoded(wire::ZoneRelay{as.name, to, 1, message});
+  return wire::encoded(wire::ZoneRelay{as.name, to, 1, message});
 }
 
 Bytes Thief::certificate(const trust::SecretKeys& of, const std::string& name, const MemberRole& role) {
@@ -235,7 +229,7 @@ Bytes Thief::news_of(wire::Record record) {
   const Bytes proof = keys.prove(Purpose::record, bytes);
   base::ByteWriter(bytes).raw(ByteView(proof).last(sizeof(Signature)));
   if (record.kind == wire::Record::Kind::certificate) keys.records.add(bytes, trust::Source::stranger);
-  return encoded(wire::User{wire::identity_payload(wire::IdentityNews{bytes})});
+  return wire::encoded(wire::User{wire::identity_payload(wire::IdentityNews{bytes})});
 }
 
 }  // namespace hearsay::sim

@@ -4,8 +4,8 @@
 #include <optional>
 #include <vector>
 
-#include "sim/measure/report.h"
 #include "sim/driver/simulated_cluster.h"
+#include "sim/measure/report.h"
 
 namespace hearsay::sim {
 

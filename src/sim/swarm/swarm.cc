@@ -253,13 +253,13 @@ void add_zones(ClusterPlan& plan, Duration chaos) {
     plan.zones.push_back(
         {std::string(1, static_cast<char>('a' + i)), i * nodes / zones, (i + 1) * nodes / zones - 1});
   for (auto left = rng.bounded(4); left > 0; --left) {
-    const Zone& one = plan.zones[rng.bounded(zones)];
+    const Zone& zone = plan.zones[rng.bounded(zones)];
     const Zone& other = plan.zones[rng.bounded(zones)];
-    Fault cut{.what = Fault::What::cut, .place = one.last, .other = one.first};
+    Fault cut{.what = Fault::What::cut, .place = zone.last, .other = zone.first};
     cut.at = any_of(rng, Duration{}, chaos / 2);
     cut.lasts = any_of(rng, seconds(1), chaos / 2);
-    if (&other != &one) cut.against.emplace(other.first, other.last);
-    if (std::max(one.last, other.last) < plan.nodes && one.last - one.first + 1 < plan.nodes)
+    if (&other != &zone) cut.against.emplace(other.first, other.last);
+    if (std::max(zone.last, other.last) < plan.nodes && zone.last - zone.first + 1 < plan.nodes)
       plan.faults.push_back(cut);
   }
 }
@@ -387,13 +387,7 @@ void add_rollouts(base::Rng rng, ClusterPlan& plan, Moments& moments, Duration c
   }
 }
 
-}  // namespace
-
-ClusterPlan all_swarm_plan(std::uint64_t seed) {
-  base::Rng rng = base::Rng(seed).fork("all");
-  ClusterPlan plan;
-  plan.seed = seed;
-  plan.data_dirs = true;
+void choose_agents_and_network(base::Rng& rng, ClusterPlan& plan) {
   plan.nodes = 3 + rng.bounded(5);
   plan.config = Config::of(rng.chance(0.25) ? Profile::local : Profile::lan);
   if (rng.chance(0.2)) choose_heartbeat(rng.fork("heartbeat"), plan.config);
@@ -405,42 +399,99 @@ ClusterPlan all_swarm_plan(std::uint64_t seed) {
   if (rng.chance(0.5)) plan.network.jitter = any_of(rng, Duration{}, plan.config.swim.probe_timeout / 8);
   if (rng.chance(0.3)) roughen(plan.network, rng, plan.config);
   if (rng.chance(0.1)) plan.taped = rng.bounded(plan.nodes);
+}
+
+// Clocks, slow processors and flapping links meet the features, too.
+void maybe_add_rare_fault(base::Rng rng, ClusterPlan& plan, Duration longest) {
+  if (!rng.chance(0.2)) return;
+  Fault fault = any_rare_fault(rng, plan.nodes, longest);
+  if (fault.what == Fault::What::jump) fault.amount /= 4;  // see choose_kv
+  plan.faults.push_back(fault);
+}
+
+// Call this after the faults are chosen, because some of them rule identities out.
+void choose_identities(ClusterPlan& plan) {
+  plan.identities = can_have_identities(plan) && base::Rng(plan.seed).fork("identities").chance(0.5);
+  // In Serf's format, pings and their rumors have no checksum. So without keys, a flipped bit makes another event.
+  if (!plan.identities)
+    std::erase_if(plan.faults, [](const Fault& fault) { return fault.what == Fault::What::corrupt; });
+  plan.thief = plan.identities && base::Rng(plan.seed).fork("thief").chance(0.5);
+  plan.limited_roles = plan.identities && base::Rng(plan.seed).fork("roles").chance(0.6);
+}
+
+// The run ends as soon as all agree, which takes a fraction of the time that they may need.
+void set_times(ClusterPlan& plan, Duration chaos) {
+  plan.duration = std::chrono::ceil<seconds>(chaos) + seconds(40);
+  plan.patience = quiet_time(plan.config, nodes_in_all(plan));
+  plan.settle_max = 8 * (plan.config.swim.stream_timeout + plan.config.contact.reconnect_interval);
+}
+
+// Most members are ephemeral workers. The servers are cut off from them, restart, and get a new version. Faults
+// that are drawn one by one hardly ever meet in this way.
+ClusterPlan with_restarting_rack(base::Rng rng, ClusterPlan plan) {
+  using What = Fault::What;
+  const std::size_t servers = 1 + rng.bounded(plan.nodes / 2);
+  plan.ephemeral = plan.nodes - servers;
+  plan.voters = 0;
+  Fault cut{.what = What::cut, .at = any_of(rng, seconds(20), seconds(30)), .place = servers - 1};
+  cut.lasts = any_of(rng, seconds(30), seconds(150));
+  plan.faults.push_back(cut);
+  const Duration restart_at = cut.at + any_of(rng, -seconds(3), cut.lasts / 2);
+  for (Place server = 0; server < servers; ++server) {
+    static constexpr What kEnds[] = {What::stop, What::restart, What::power_off};
+    Fault end{.what = kEnds[rng.bounded(std::size(kEnds))], .place = server};
+    end.at = restart_at + any_of(rng, Duration{}, seconds(2));
+    end.lasts = any_of(rng, seconds(1), seconds(6));
+    plan.faults.push_back(end);
+  }
+  for (auto left = 1 + rng.bounded(2); left > 0; --left) {
+    Fault write{.what = What::rollout, .at = any_of(rng, restart_at, end_of(cut))};
+    write.place = rng.bounded(rng.chance(0.7) ? servers : plan.nodes);
+    plan.faults.push_back(write);
+  }
+  // A worker is scaled in while the servers cannot see that.
+  if (rng.chance(0.3))
+    plan.faults.push_back({.what = What::leave, .at = any_of(rng, cut.at, end_of(cut)), .place = plan.nodes - 1});
+  choose_identities(plan);
+  plan.thief = false;
+  set_times(plan, end_of(cut));
+  return plan;
+}
+
+}  // namespace
+
+// Tests name seeds that have found bugs. So a new choice gets a random stream of its own, which leaves the other
+// choices of each seed as they are.
+ClusterPlan all_swarm_plan(std::uint64_t seed) {
+  base::Rng rng = base::Rng(seed).fork("all");
+  ClusterPlan plan;
+  plan.seed = seed;
+  plan.data_dirs = true;
+  choose_agents_and_network(rng, plan);
+  if (seed % 30 == 1) return with_restarting_rack(rng, plan);
   // In some plans members are away for longer than deletions are remembered.
   const bool is_long = rng.chance(0.2);
   if (is_long) plan.config.kv.tombstone_age = plan.config.state.tombstone_age = std::chrono::minutes(1);
   const Duration longest = is_long ? seconds(200) : seconds(40);
   Moments moments(rng, any_of(rng, seconds(10), longest + seconds(20)));
-  for (const Ingredient& one : kIngredients) {
-    if (!rng.chance(one.chance)) continue;
-    for (auto left = 1 + rng.bounded(one.most); left > 0; --left)
-      add_fault(rng, plan, {.what = one.what, .at = moments.pick()}, longest);
+  for (const Ingredient& ingredient : kIngredients) {
+    if (!rng.chance(ingredient.chance)) continue;
+    for (auto left = 1 + rng.bounded(ingredient.most); left > 0; --left)
+      add_fault(rng, plan, {.what = ingredient.what, .at = moments.pick()}, longest);
   }
   base::Rng age = base::Rng(seed).fork("churn");
   const base::Rng visits = age.fork("plan");
   add_churn(visits, plan, any_of(age, Duration{}, longest));
-  // Clocks, slow processors and flapping links meet the features, too.
-  if (base::Rng rare = base::Rng(seed).fork("rare"); rare.chance(0.2)) {
-    Fault fault = any_rare_fault(rare, plan.nodes, longest);
-    if (fault.what == Fault::What::jump) fault.amount /= 4;  // see choose_kv
-    plan.faults.push_back(fault);
-  }
+  maybe_add_rare_fault(base::Rng(seed).fork("rare"), plan, longest);
   Duration chaos = seconds(10);
   for (const Fault& fault : plan.faults) chaos = std::max(chaos, end_of(fault));
   if (plan.config.family == Family::swim && rng.chance(0.35)) add_zones(plan, chaos);
-  plan.identities = can_have_identities(plan) && base::Rng(seed).fork("identities").chance(0.5);
-  // In Serf's format, pings and their rumors have no checksum. So without keys, a flipped bit makes another event.
-  if (!plan.identities)
-    std::erase_if(plan.faults, [](const Fault& fault) { return fault.what == Fault::What::corrupt; });
-  plan.thief = plan.identities && base::Rng(seed).fork("thief").chance(0.5);
-  plan.limited_roles = plan.identities && base::Rng(seed).fork("roles").chance(0.6);
+  choose_identities(plan);
   add_rollouts(base::Rng(seed).fork("rollouts"), plan, moments, chaos);
   add_burst(base::Rng(seed).fork("burst"), plan, chaos);
   for (const Fault& fault : plan.faults)
     chaos = std::max(chaos, fault.what == Fault::What::deadly_rollout ? end_of(fault) : chaos);
-  // The run ends as soon as all agree, which takes a fraction of the time that they may need.
-  plan.duration = std::chrono::ceil<seconds>(chaos) + seconds(40);
-  plan.patience = quiet_time(plan.config, nodes_in_all(plan));
-  plan.settle_max = 8 * (plan.config.swim.stream_timeout + plan.config.contact.reconnect_interval);
+  set_times(plan, chaos);
   return plan;
 }
 

@@ -23,7 +23,7 @@ bool is_calm(const Network::Options& network) {
 
 ClusterPlan shrink(ClusterPlan plan, std::size_t tries) {
   const auto fails = [&](const ClusterPlan& candidate) {
-    return tries > 0 && tries-- > 0 && faults_of(candidate).empty() && !judge(candidate).wrong.empty();
+    return tries > 0 && tries-- > 0 && validate_plan(candidate).empty() && !judge(candidate).wrong.empty();
   };
   for (bool smaller = true; smaller && tries > 0;) {
     smaller = false;

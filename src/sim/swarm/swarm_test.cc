@@ -52,7 +52,7 @@ TEST(Swarm, its_plans_are_valid_and_have_every_fault_of_agents) {
   std::set<Fault::What> seen;
   for (std::uint64_t seed = 1; seed <= 2000; ++seed) {
     const ClusterPlan plan = all_swarm_plan(seed);
-    for (const auto& fault : faults_of(plan)) ADD_FAILURE() << "seed " << seed << ": " << fault.cause;
+    for (const auto& error : validate_plan(plan)) ADD_FAILURE() << "seed " << seed << ": " << error.cause;
     for (const Fault& fault : plan.faults) seen.insert(fault.what);
   }
   for (std::size_t kind = 0; kind < kFaultKinds; ++kind) {
@@ -217,7 +217,20 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1658190,
        "a newcomer made a second plan, while a restarted member still missed the one that had died of the first"},
       {1661253, "a member left, restarted and was found by another, so a thief could replay its signed leave"},
+      {1672002, "a stream that was opened just after a pause had its timeout extended by the whole pause"},
+      {1672901, "the last update of a dead member came through a third zone, and undid its forced leave"},
+      {1673978, "a late member returned on each side of a partition, and gave that side a majority"},
+      {1675418, "a restarted node heard a member that it missed, but did not join it for half a minute"},
+      {1680417, "the status had no rows for the forgotten members that blocked a rollout"},
+      {1692222, "a paused member read an old deletion, forgot it at once, and then took the deleted value"},
+      {1696304, "a member had left with a version but no plan, and began it again with newcomers"},
+      {1722934, "a forced leave tied with the member's join, and another zone showed it as leaving for good"},
+      {1723991, "many newcomers joined a wiped member without its seed, and took each other for the cluster"},
+      {1727458, "with heartbeats, members that restarted during a partition forgot the other side for good"},
+      {1729709, "a member that the first stage had never counted testified that this stage had not begun"},
       {1677937, "a restarted member saw the others again before their reports, and finished a rollout alone"},
+      {1800011, "a late farewell dropped a restarted member from the plan, and another took its turn too"},
+      {1803997, "an ephemeral member's second run was forgotten under the prune of its first, and came back"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -25,7 +25,7 @@ std::vector<std::string> names(unsigned count) {
 
 std::vector<std::string> members_of(const std::vector<FoundInstance>& instances) {
   std::vector<std::string> out;
-  for (const FoundInstance& one : instances) out.push_back(one.member);
+  for (const FoundInstance& instance : instances) out.push_back(instance.member);
   return out;
 }
 
@@ -286,8 +286,8 @@ struct ServicesOfARestartingMember : testing::TestWithParam<RestartLayout> {
     for (sim::Place place = 0; place < cluster.size(); ++place) {
       if (place == kOwner || !cluster.is_up(place)) continue;
       std::string answer;
-      for (const FoundInstance& one : cluster.node(place).read(ReadInstances{sim::name_of(kOwner)})) {
-        if (one.overall() != Health::critical) answer += (answer.empty() ? "" : " ") + one.service;
+      for (const FoundInstance& instance : cluster.node(place).read(ReadInstances{sim::name_of(kOwner)})) {
+        if (instance.overall() != Health::critical) answer += (answer.empty() ? "" : " ") + instance.service;
       }
       answers.insert(answer);
     }

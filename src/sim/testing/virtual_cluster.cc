@@ -197,9 +197,9 @@ struct VirtualCluster::Impl {
     add(first_up([&](sim::Place place) { return !separated.contains(place); }));
     return seeds;
   }
-  void block(sim::Place one, sim::Place other) {
-    cluster.network().block(one, other);
-    cluster.network().block(other, one);
+  void block(sim::Place first, sim::Place second) {
+    cluster.network().block(first, second);
+    cluster.network().block(second, first);
   }
   // A new member is behind the cuts that all members of its zone are behind. The first of a zone is outside of all.
   void extend_cuts(sim::Place newcomer) {
@@ -260,8 +260,8 @@ void VirtualCluster::start_in(const std::string& zone, const std::string& name) 
     config.advertise = sim::address_of(members.size());
     // So that a failed join is tried again.
     if (!seeds.empty()) config.contact.seeds = seeds;
-    if (const auto faults = validate(config); !faults.empty())
-      throw_no_value({Errc::invalid_config, faults[0].key + ": " + faults[0].cause, faults[0].cure});
+    if (const auto errors = validate(config); !errors.empty())
+      throw_no_value({Errc::invalid_config, errors[0].key + ": " + errors[0].cause, errors[0].cure});
     member = members.emplace_back(std::make_unique<VirtualMember>(cluster, members.size())).get();
     cluster.add(std::move(config));
     if (!zone.empty()) impl_->extend_cuts(member->place());

@@ -50,8 +50,8 @@ struct HubAndSpokes : testing::Test {
   }
   std::string web_near(const std::string& member) {
     std::string all;
-    for (const auto& one : cluster[member].read(FindInstances{"web", Health::warning, {}, "self"}))
-      all += one.member;
+    for (const auto& instance : cluster[member].read(FindInstances{"web", Health::warning, {}, "self"}))
+      all += instance.member;
     return all;
   }
   std::vector<std::string> lines;
@@ -238,7 +238,7 @@ TEST_F(HubAndSpokes, subscribers_and_rings_follow_a_cut) {
   std::ptrdiff_t told = 0;
   cluster["c2"].subscribe([&](const MemberList& members, const MemberChange*) {
     told = std::count_if(members.begin(), members.end(),
-                         [](const Member& one) { return one.unreachable_since.has_value(); });
+                         [](const Member& member) { return member.unreachable_since.has_value(); });
   });
   const Ring ring(cluster["c2"], {});
   cluster.cut(in("b"));

@@ -136,7 +136,7 @@ TEST_F(ComingBack, a_repair_brings_back_a_member_whose_clock_was_ahead) {
   }
   const auto history = cluster_->node(1).read(ReadKvHistory{"app/limit"});
   EXPECT_EQ(history.front().value, "280");
-  EXPECT_TRUE(std::ranges::any_of(history, [](const KvUpdate& one) { return one.value == "260"; }));
+  EXPECT_TRUE(std::ranges::any_of(history, [](const KvUpdate& update) { return update.value == "260"; }));
   put(1, "app/limit", "290");
   until_equal(seconds(10));
   EXPECT_EQ(get(0, "app/limit"), "290");

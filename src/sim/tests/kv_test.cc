@@ -347,7 +347,8 @@ TEST_F(SharedConfiguration, what_keys_were_is_known_after_a_restart_and_forgotte
     std::string text;
     for (const auto& [key, values] : cluster.node(at).read(ListKvHistory{}).keys) {
       text += key + ":";
-      for (const KvUpdate& one : values) text += "\n  " + one.value.value_or("-") + " " + to_string(one.version);
+      for (const KvUpdate& update : values)
+        text += "\n  " + update.value.value_or("-") + " " + to_string(update.version);
     }
     return text;
   };
@@ -474,8 +475,8 @@ TEST_F(SharedConfiguration, values_written_apart_stay_side_by_side_until_one_rep
   EXPECT_EQ(get(0, "notes/x"), "-");
   // A value that was replaced was not deleted.
   std::vector<std::string> former;
-  for (const KvUpdate& one : cluster.node(0).read(ReadKvHistory{"notes/x"}))
-    former.push_back(one.value.value_or("-"));
+  for (const KvUpdate& update : cluster.node(0).read(ReadKvHistory{"notes/x"}))
+    former.push_back(update.value.value_or("-"));
   EXPECT_EQ(former, (std::vector<std::string>{"-", "both", "odd", "even", "first"}));
   // A write that names one version has read no other.
   put(0, "notes/y", "1");
@@ -509,10 +510,10 @@ TEST_F(SharedConfiguration, no_value_is_lost_that_no_writer_had_read) {
       KvChange change{key, std::to_string(i)};
       const auto held = cluster.node(at).read(ReadKvSiblings{key});
       if (rng.chance(0.3)) change.replaces.emplace();
-      for (const KvEntry& one : held) {
+      for (const KvEntry& entry : held) {
         if (change.replaces && rng.chance(0.5)) continue;
-        if (change.replaces) change.replaces->push_back(to_string(one.version));
-        replaced[key].insert(one.value);
+        if (change.replaces) change.replaces->push_back(to_string(entry.version));
+        replaced[key].insert(entry.value);
       }
       write(at, {change});
       expected[key].insert(*change.value);
@@ -521,7 +522,7 @@ TEST_F(SharedConfiguration, no_value_is_lost_that_no_writer_had_read) {
     cluster.network().heal();
     EXPECT_LT(until_equal(minutes(2)), minutes(2));
     for (auto& [key, all] : expected) {
-      for (const std::string& one : replaced[key]) all.erase(one);
+      for (const std::string& old_value : replaced[key]) all.erase(old_value);
       for (Place place = 0; place < 4; ++place) EXPECT_EQ(values(place, key), all) << key << " at " << place;
     }
   }
@@ -539,7 +540,8 @@ TEST_F(SharedConfiguration, what_a_key_was_is_remembered_also_what_lost_to_a_lat
   until_equal(seconds(10));
   const auto history = [&](Place at) {
     std::vector<std::string> former;
-    for (const KvUpdate& one : cluster.node(at).read(ReadKvHistory{"a"})) former.push_back(one.value.value_or("-"));
+    for (const KvUpdate& update : cluster.node(at).read(ReadKvHistory{"a"}))
+      former.push_back(update.value.value_or("-"));
     return former;
   };
   for (Place at = 0; at < 4; ++at) {

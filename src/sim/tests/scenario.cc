@@ -102,19 +102,19 @@ class Runner {
   ScenarioRun run() {
     for (const auto& line : scenario_.lines) {
       line_ = &line;
-      if (!execute(line.words)) complain("cannot be understood");
+      if (!execute(line.words)) add_error("cannot be understood");
     }
     if (cluster_) {
       result_.datagrams = cluster_->network().datagrams();
       for (Place place = 0; place < cluster_->size(); ++place) {
-        if (cluster_->is_up(place) && cluster_->node(place).info().defunct) complain(name(place) + " is defunct");
+        if (cluster_->is_up(place) && cluster_->node(place).info().defunct) add_error(name(place) + " is defunct");
       }
     }
     return std::move(result_);
   }
 
  private:
-  void complain(const std::string& what) {
+  void add_error(const std::string& what) {
     std::string words;
     for (const auto& word : line_->words) words += (words.empty() ? "" : " ") + word;
     result_.failures.push_back("line " + std::to_string(line_->number) + ": " + words + ": " + what);
@@ -339,11 +339,11 @@ class Runner {
     return true;
   }
   bool reject(const std::vector<std::string>& words) {
-    const auto one = words.size() == 3 ? place_of(words[1]) : std::nullopt;
-    const auto other = words.size() == 3 ? place_of(words[2]) : std::nullopt;
-    if (!one || !other) return false;
-    cluster_->network().reject(*one, *other);
-    cluster_->network().reject(*other, *one);
+    const auto first = words.size() == 3 ? place_of(words[1]) : std::nullopt;
+    const auto second = words.size() == 3 ? place_of(words[2]) : std::nullopt;
+    if (!first || !second) return false;
+    cluster_->network().reject(*first, *second);
+    cluster_->network().reject(*second, *first);
     return true;
   }
   bool heal(const std::vector<std::string>& words) {
@@ -380,9 +380,9 @@ class Runner {
     if (!place) return false;
     if (!judged()) return true;
     if (!cluster_->is_up(*place)) {
-      complain("it is not running");
+      add_error("it is not running");
     } else if (const std::string status = status_at(*place, words[2]); status != words[3]) {
-      complain("it shows " + status);
+      add_error("it shows " + status);
     }
     return true;
   }
@@ -394,7 +394,7 @@ class Runner {
     for (const Link& link : cluster_->node(*place).info().links) {
       if (link.member == words[2]) shown = name_of(link.fault);
     }
-    if (shown != words[3]) complain("it shows " + shown);
+    if (shown != words[3]) add_error("it shows " + shown);
     return true;
   }
   bool why(const std::vector<std::string>& words) {
@@ -417,7 +417,7 @@ class Runner {
       std::string view;
       for (const auto& row : rows) view += (view.empty() ? "" : ", ") + row;
       if (!first) first = view;
-      if (*first != view) complain("one shows {" + *first + "}, " + name(place) + " shows {" + view + "}");
+      if (*first != view) add_error("one shows {" + *first + "}, " + name(place) + " shows {" + view + "}");
     }
     return true;
   }

@@ -110,7 +110,7 @@ class States : public testing::Test {
   std::vector<CatchUp> catch_ups_;       // by any node
   std::optional<StateHolders> holders_;  // of the last watch that ended
   std::map<std::pair<Place, std::string>, std::tuple<std::uint32_t, std::uint64_t>> heard_;
-  int faults_ = 0;
+  int violations_ = 0;
   int refused_ = 0;
 
  private:
@@ -127,7 +127,7 @@ class States : public testing::Test {
     if (changed == nullptr) return;
     auto& last = heard_[{at, changed->member}];
     const std::tuple now{changed->generation, changed->version};
-    if (now < last) ++faults_;  // for every node, the versions of a run grow, and so does its generation
+    if (now < last) ++violations_;  // for every node, the versions of a run grow, and so does its generation
     last = now;
   }
 };
@@ -235,8 +235,8 @@ TEST_F(States, what_was_written_deleted_and_lost_is_the_same_everywhere_in_the_e
     }
     cluster.run_for(seconds(40));
     for (Place place = 0; place < 12; ++place) EXPECT_EQ(agreeing(place), 12u) << place;
-    EXPECT_TRUE(!disk || faults_ == 0) << faults_;
-    faults_ = 0;
+    EXPECT_TRUE(!disk || violations_ == 0) << violations_;
+    violations_ = 0;
     EXPECT_EQ(refused_, 0);
     EXPECT_EQ(total(Count::dropped_generation), 0u);
   }

@@ -74,7 +74,7 @@ class VotingCluster {
     }
   }
   std::optional<Leader> seen_by(Place place) const { return cluster.node(place).read(ReadLeader{"db"}); }
-  std::vector<std::string> troubles(Place place) const {
+  std::vector<std::string> warnings(Place place) const {
     return cluster.node(place).read(ReadElections{}).at(0).troubles;
   }
   // The member that all running ones name.
@@ -129,7 +129,7 @@ class Voted : public testing::TestWithParam<Family>, protected VotingCluster {
 
 TEST_P(Voted, another_one_leads_within_a_lease_and_a_second_after_a_crash) {
   const Place first = leader;
-  EXPECT_THAT(troubles(first), IsEmpty());
+  EXPECT_THAT(warnings(first), IsEmpty());
   cluster.crash(first);
   run_for(seconds(6));
   EXPECT_NE(leader, kNobody);
@@ -177,19 +177,19 @@ TEST_P(Voted, a_voter_that_has_missed_a_write_or_left_meanwhile_votes_again) {
     run_for(seconds(12));
     cluster.on_notice = usual;
     ASSERT_TRUE(missed);
-    ASSERT_THAT(troubles(voter), testing::Contains(HasSubstr("its disk does not answer")));
+    ASSERT_THAT(warnings(voter), testing::Contains(HasSubstr("its disk does not answer")));
   };
   ASSERT_NO_FATAL_FAILURE(miss_a_write());
   join(voter, voters);
   run_for(seconds(3));
-  EXPECT_THAT(troubles(voter), IsEmpty());
+  EXPECT_THAT(warnings(voter), IsEmpty());
 
   ASSERT_NE(leader, kNobody);
   ASSERT_NO_FATAL_FAILURE(miss_a_write());
   cluster.command(voter, Leave{});
   cluster.command(voter, Ask(CommandId{1}, VoteKept{"db", missed->number}));
   run_for(seconds(1));
-  EXPECT_THAT(troubles(voter), IsEmpty());
+  EXPECT_THAT(warnings(voter), IsEmpty());
 }
 
 TEST_P(Voted, a_member_that_was_cut_off_does_not_disturb_the_leader) {
@@ -207,7 +207,7 @@ TEST_P(Voted, failed_voters_still_count_for_the_majority) {
   cluster.crash(2);
   run_for(seconds(120));
   EXPECT_EQ(leader, kNobody);
-  EXPECT_THAT(troubles(4), ElementsAre(HasSubstr(name_of(1) + " does not answer"), HasSubstr(name_of(2))));
+  EXPECT_THAT(warnings(4), ElementsAre(HasSubstr(name_of(1) + " does not answer"), HasSubstr(name_of(2))));
   restart(1);
   run_for(seconds(20));
   EXPECT_NE(agreed(), kNobody);
@@ -219,7 +219,7 @@ TEST_P(Voted, a_full_disk_means_no_vote) {
   if (leader != 2) cluster.command(leader, Ask({}, StepDown{"db", epoch}));
   run_for(seconds(30));
   EXPECT_EQ(leader, kNobody);
-  EXPECT_THAT(troubles(1), testing::Contains(HasSubstr("cannot keep votes: the disk is full")));
+  EXPECT_THAT(warnings(1), testing::Contains(HasSubstr("cannot keep votes: the disk is full")));
   full = kNobody;
   run_for(seconds(10));
   EXPECT_NE(agreed(), kNobody);
@@ -233,7 +233,7 @@ TEST_P(Voted, epochs_go_on_rising_after_a_restart_of_all_with_one_disk_lost) {
   run_for(seconds(20));
   EXPECT_NE(agreed(), kNobody);
   EXPECT_GT(epoch, first);
-  EXPECT_THAT(troubles(0), IsEmpty());
+  EXPECT_THAT(warnings(0), IsEmpty());
 }
 
 TEST_P(Voted, a_dead_voter_is_replaced_in_two_steps_while_the_leader_stays) {
@@ -253,15 +253,15 @@ TEST_P(Voted, a_dead_voter_is_replaced_in_two_steps_while_the_leader_stays) {
   give_all();
   ASSERT_NE(agreed(), kNobody);
   EXPECT_EQ(epoch, first);
-  EXPECT_THAT(troubles(leader), IsEmpty());
+  EXPECT_THAT(warnings(leader), IsEmpty());
 }
 
 TEST_P(Voted, lists_that_differ_and_voters_that_are_no_members_are_named) {
   join(2, {{name_of(0), name_of(2), "typo"}});
   run_for(seconds(10));
   EXPECT_NE(agreed(), kNobody);
-  EXPECT_THAT(troubles(4), ElementsAre(HasSubstr(name_of(2) + " has another list of voters with the same number")));
-  EXPECT_THAT(troubles(2), ElementsAre(HasSubstr("has another list"), HasSubstr("does not follow it"),
+  EXPECT_THAT(warnings(4), ElementsAre(HasSubstr(name_of(2) + " has another list of voters with the same number")));
+  EXPECT_THAT(warnings(2), ElementsAre(HasSubstr("has another list"), HasSubstr("does not follow it"),
                                        HasSubstr("the voter typo is no member")));
 }
 
@@ -304,8 +304,8 @@ TEST(VotedSwarm, only_one_leads_through_random_faults) {
     for (int faults = 0; faults < 30; ++faults) {
       const bool hits_leader = rng.chance(0.5) && voting.leader != VotingCluster::kNobody;
       const Place place = hits_leader ? voting.leader : rng.bounded(VotingCluster::kNodes);
-      for (Place one = 0; one < VotingCluster::kNodes; ++one)
-        cluster.set_drift(one, one == place ? -100'000 : 100'000);
+      for (Place peer = 0; peer < VotingCluster::kNodes; ++peer)
+        cluster.set_drift(peer, peer == place ? -100'000 : 100'000);
       const std::uint64_t fault = rng.bounded(6);
       if (fault == 0) voting.cut(place);
       if (fault == 1) cluster.pause(voting.paused = place);
@@ -318,7 +318,7 @@ TEST(VotedSwarm, only_one_leads_through_random_faults) {
       }
       if (fault == 4 && voting.disks[0] && voting.disks[1] && voting.disks[2]) voting.disks[place].reset();
       if (fault == 2 || fault == 4) voting.restart(place);
-      for (Place one = 0; fault == 5 && one < VotingCluster::kNodes; ++one) voting.restart(one);
+      for (Place peer = 0; fault == 5 && peer < VotingCluster::kNodes; ++peer) voting.restart(peer);
       voting.full = voting.paused = VotingCluster::kNobody;
       cluster.network().heal();
       voting.run_for(rng.within(seconds(10)));

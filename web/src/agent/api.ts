@@ -97,9 +97,11 @@ export interface CheckDefinition {
   ttl?: string;
   http?: string;
   tcp?: string;
+  udp?: string;
   grpc?: string;
   h2ping?: string;
   alias_service?: string;
+  alias_node?: string;
   run?: string[];
   method?: string;
   header?: Record<string, unknown>;
@@ -1026,6 +1028,7 @@ export interface Rollout {
   history: PastRollout[];
   cause?: "incomplete" | "too_large" | "too_few_members" | "member_silent" | "member_stuck" | "records";
   needed?: number;
+  restored_in_part?: boolean;
 }
 export interface RolloutList {
   rollouts: Rollout[];

@@ -5,8 +5,8 @@
 #include <map>
 
 #include "agent/config/secrets.h"
-#include "agent/text.h"
 #include "base/listed.h"
+#include "base/words.h"
 
 namespace hearsay::agent {
 namespace {
@@ -27,7 +27,7 @@ settings::Table table_for_script(const std::string& kind, const std::vector<std:
 }
 
 Failure<Error> unknown_serf_filter(std::string_view filter) {
-  const std::string_view near = closest(filter, kSerfFilters);
+  const std::string_view near = base::closest(filter, kSerfFilters);
   return fail(Errc::invalid_argument, "\"" + public_shell_line(filter) + "\" is not a filter",
               !near.empty() ? "did you mean " + std::string(near) + "?"
                             : "the text before the first = names filters, so begin with *= if it belongs to the "

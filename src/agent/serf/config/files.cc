@@ -10,9 +10,10 @@
 #include <utility>
 
 #include "agent/config/settings.h"
-#include "agent/text.h"
 #include "base/ascii.h"
+#include "base/duration_text.h"
 #include "base/listed.h"
+#include "base/words.h"
 #include "runtime/disk/file.h"
 #include "runtime/disk/json.h"
 
@@ -83,7 +84,7 @@ constexpr std::pair<std::string_view, std::string_view> kSerfFlagKeys[] = {
 std::string cure_for_serf_key(const std::string& key) {
   std::vector<std::string_view> names;
   for (const SerfKey& known : kSerfKeys) names.push_back(known.name);
-  std::string_view near = closest(key, names);
+  std::string_view near = base::closest(key, names);
   for (const auto& [flag, name] : kSerfFlagKeys) {
     if (flag == key) near = name;
   }
@@ -120,8 +121,8 @@ class SerfReader {
   }
 
  private:
-  void add_fault(std::string where, std::string key, std::string cause, std::string cure) {
-    out_.written.faults.push_back({std::move(where), std::move(key), std::move(cause), std::move(cure)});
+  void add_error(std::string where, std::string key, std::string cause, std::string cure) {
+    out_.written.errors.push_back({std::move(where), std::move(key), std::move(cause), std::move(cure)});
   }
 
   void read_directory(const std::string& path) {
@@ -135,7 +136,7 @@ class SerfReader {
       if (!entry->is_directory(gone)) (name.ends_with(".json") ? names : others).push_back(name);
     }
     if (error) {
-      return add_fault(path, "", "cannot read the directory: " + error.message(),
+      return add_error(path, "", "cannot read the directory: " + error.message(),
                        "check the path and who may read it");
     }
     std::ranges::sort(names);
@@ -156,17 +157,17 @@ class SerfReader {
   void read_file(const std::string& path) {
     out_.written.files.push_back(path);
     const auto text = disk::read_text_file(path);
-    if (!text) return add_fault(path, "", text.error().cause, text.error().cure);
+    if (!text) return add_error(path, "", text.error().cause, text.error().cure);
     if (text->empty()) return refuse_empty(path);
     const auto parsed = disk::parse_json(*text);
     if (!parsed) {
-      return add_fault(path, "", parsed.error().cause,
+      return add_error(path, "", parsed.error().cause,
                        !parsed.error().cure.empty() ? parsed.error().cure
                        : path.ends_with(".toml")    ? "hearsay's own files are read with --config"
                                                     : "JSON has no comments, and no comma before } or ]");
     }
     if (!parsed->is_object()) {
-      return add_fault(path, "", std::string("it holds ") + json_kind_text(*parsed) + ", not an object",
+      return add_error(path, "", std::string("it holds ") + json_kind_text(*parsed) + ", not an object",
                        "a configuration looks like {\"node_name\": \"n1\"}; keep other files elsewhere");
     }
     if (const std::string repeated = disk::describe_repeated_key(*text); !repeated.empty())
@@ -185,18 +186,18 @@ class SerfReader {
   void refuse_empty(const std::string& path) {
     std::error_code error;
     if (!std::filesystem::is_fifo(path, error))
-      return add_fault(path, "", "it is empty", "write {} into it, or remove it");
-    const Fault fault{path, "", "this is a pipe, and it is empty or was read before",
-                      "write the configuration to a file"};
-    out_.written.faults.push_back(fault);
-    out_.written.empty_files.push_back({EmptyFile::Why::read_before, fault});
+      return add_error(path, "", "it is empty", "write {} into it, or remove it");
+    const ConfigError empty_pipe{path, "", "this is a pipe, and it is empty or was read before",
+                                 "write the configuration to a file"};
+    out_.written.errors.push_back(empty_pipe);
+    out_.written.empty_files.push_back({EmptyFile::Why::read_before, empty_pipe});
   }
 
   void read_key(const std::string& where, const std::string& written, const boost::json::value& value) {
     const std::string key = base::lower_case(written);
     const auto known = std::ranges::find(kSerfKeys, key, &SerfKey::name);
     if (known == std::end(kSerfKeys))
-      return add_fault(where, written, "Serf has no such key", cure_for_serf_key(key));
+      return add_error(where, written, "Serf has no such key", cure_for_serf_key(key));
     if (value.is_null()) return;
     const Given at{key, where, std::string()};
     switch (known->kind) {
@@ -227,7 +228,7 @@ class SerfReader {
 
   // Does not repeat the value, because it may be secret.
   void refuse(const Given& at, const boost::json::value& value, std::string_view wanted, std::string cure) {
-    add_fault(at.where, at.key, std::string("it is ") + json_kind_text(value) + ", not " + std::string(wanted),
+    add_error(at.where, at.key, std::string("it is ") + json_kind_text(value) + ", not " + std::string(wanted),
               std::move(cure));
   }
 
@@ -240,8 +241,8 @@ class SerfReader {
     if (!value.is_string()) return refuse(at, value, "a duration", cure);
     const std::string text = json_string(value);
     if (text.empty()) return;
-    const auto duration = parse_duration(text);
-    if (!duration) return add_fault(at.where, at.key, "\"" + text + "\" is not a duration", cure);
+    const auto duration = base::parse_duration(text);
+    if (!duration) return add_error(at.where, at.key, "\"" + text + "\" is not a duration", cure);
     if (*duration != Duration::zero()) replace(at, text);
   }
 
@@ -249,7 +250,7 @@ class SerfReader {
     if (!value.is_number()) return refuse(at, value, "a number", "write it without quotes");
     const auto number = value.to_number<double>();
     if (std::abs(number) > 1e15)
-      return add_fault(at.where, at.key, "the number is too large", "choose a smaller one");
+      return add_error(at.where, at.key, "the number is too large", "choose a smaller one");
     if (const auto whole = static_cast<std::int64_t>(number); whole != 0) replace(at, whole);
   }
 
@@ -258,7 +259,7 @@ class SerfReader {
     std::vector<std::string> texts;
     for (const auto& entry : value.get_array()) {
       if (!entry.is_string()) {
-        return add_fault(at.where, at.key, std::string("an entry is ") + json_kind_text(entry) + ", not a string",
+        return add_error(at.where, at.key, std::string("an entry is ") + json_kind_text(entry) + ", not a string",
                          "put it in quotes");
       }
       // Templates leave empty entries, which mean nothing to Serf.

@@ -17,7 +17,7 @@ struct SerfFiles {
   // What counts of each key, in the order of the files: one value, or all lists and all tables of tags. The keys
   // are Serf's, in lower case; those of the object `mdns` begin with "mdns.". Durations are valid texts.
   std::map<std::string, std::vector<Given>, std::less<>> values;
-  Written written;  // the files and their faults; nothing is given there
+  Written written;  // the files and their errors; nothing is given there
 };
 
 SerfFiles read_serf_files(const std::vector<std::string>& paths);

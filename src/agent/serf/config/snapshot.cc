@@ -11,7 +11,8 @@
 #include <system_error>
 #include <utility>
 
-#include "agent/text.h"
+#include "api/text.h"
+#include "base/words.h"
 #include "runtime/disk/data_dir.h"
 
 namespace hearsay::agent {
@@ -38,7 +39,7 @@ struct SerfSnapshot {
 };
 
 bool take_snapshot_clock(std::string_view text, SnapshotClock& clock) {
-  const auto time = to_number<std::uint64_t>(text);
+  const auto time = base::to_number<std::uint64_t>(text);
   if (!time || *time > kSnapshotClockMax) return false;
   clock.highest = std::max(clock.highest, *time);
   clock.is_exact = *time > 0;
@@ -103,7 +104,7 @@ Result<SerfSnapshot> read_serf_snapshot(const AgentConfig& config) {
     if (file.eof() ? is_cut_record(line) : take_snapshot_line(line, config.rejoin_after_leave, snapshot)) continue;
     return fail(Errc::invalid_argument,
                 "Serf's snapshot " + path + " is damaged: line " + std::to_string(number) + " is not a record: \"" +
-                    printable(std::string_view(line).substr(0, 60)) + "\"",
+                    api::printable(std::string_view(line).substr(0, 60)) + "\"",
                 "remove that line; " + without);
   }
   if (file.bad()) return unreadable(std::make_error_code(std::errc::io_error));

@@ -6,8 +6,8 @@
 
 #include "agent/serf/config/event_handlers.h"
 #include "agent/serf/config/files.h"
-#include "agent/text.h"
 #include "base/ascii.h"
+#include "base/duration_text.h"
 #include "hearsay/address.h"
 
 namespace hearsay::agent {
@@ -118,7 +118,9 @@ class SerfTranslator {
   }
   const Given* find(std::string_view key) const { return all(key).empty() ? nullptr : &all(key).back(); }
   static const std::string& text(const Given& given) { return std::get<std::string>(given.value); }
-  static Duration length(const Given& given) { return parse_duration(text(given)).value_or(Duration::zero()); }
+  static Duration length(const Given& given) {
+    return base::parse_duration(text(given)).value_or(Duration::zero());
+  }
 
   void give(const Given& from, std::string_view key, decltype(Given::value) value) {
     out_.serf_keys[{from.where, std::string(key)}] = from.key;
@@ -169,8 +171,8 @@ class SerfTranslator {
     if (from == nullptr) return;
     const Duration taken = std::clamp<Duration>(length(*from), std::chrono::seconds(1), most);
     if (taken != length(*from))
-      note_not_applied(*from, std::string(key) + " is " + duration_text(taken) + " instead");
-    give(*from, key, duration_text(taken));
+      note_not_applied(*from, std::string(key) + " is " + base::duration_text(taken) + " instead");
+    give(*from, key, base::duration_text(taken));
   }
 
   void give_durations() {
@@ -194,7 +196,7 @@ class SerfTranslator {
     for (const std::string& line : std::get<std::vector<std::string>>(from.value)) {
       auto handler = read_serf_handler(line);
       if (!handler) {
-        out_.written.faults.push_back({from.where, from.key, handler.error().cause, handler.error().cure});
+        out_.written.errors.push_back({from.where, from.key, handler.error().cause, handler.error().cure});
         continue;
       }
       for (const std::string& filter : handler->patterns) {
@@ -207,11 +209,11 @@ class SerfTranslator {
   }
 
   void list_the_rest() {
-    for (const NotTakenOver& one : kNotTakenOver) {
-      const Given* from = find(one.key);
+    for (const NotTakenOver& ignored : kNotTakenOver) {
+      const Given* from = find(ignored.key);
       if (from == nullptr) continue;
       const auto* number = std::get_if<std::int64_t>(&from->value);
-      if (number == nullptr || *number != one.serf_default) note_not_applied(*from, one.instead);
+      if (number == nullptr || *number != ignored.serf_default) note_not_applied(*from, ignored.instead);
     }
   }
 
@@ -234,7 +236,7 @@ bool replaces_serf_setting(const Given& later, std::string_view earlier) {
 FromSerf translate_serf_config(const std::vector<std::string>& paths, const std::vector<Given>& later) {
   FromSerf out = SerfTranslator(read_serf_files(paths)).translate();
   std::erase_if(out.written.given, [&](const Given& given) {
-    return std::ranges::any_of(later, [&](const Given& one) { return replaces_serf_setting(one, given.key); });
+    return std::ranges::any_of(later, [&](const Given& newer) { return replaces_serf_setting(newer, given.key); });
   });
   return out;
 }

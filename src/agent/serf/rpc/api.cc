@@ -4,12 +4,12 @@
 #include <utility>
 #include <variant>
 
-#include "agent/text.h"
+#include "api/text.h"
 
 namespace hearsay::agent::serf_rpc {
 namespace {
 
-constexpr unsigned kTroublesPerMinute = 10;
+constexpr unsigned kWarningsPerMinute = 10;
 
 template <class Runner, class Body>
 concept Runs = requires(Runner& runner, const rpc::Client& client, const Body& body) {
@@ -41,7 +41,7 @@ Result<std::shared_ptr<RpcApi>> RpcApi::start(const AgentParts& agent, QueryDesk
   }
   api->server_ = *std::move(server);
   agent.log.set_listener([&loop = agent.loop, weak = std::weak_ptr(api)](LogLevel level, std::string_view line) {
-    boost::asio::post(loop, [weak, level, time = wall_now(), text = std::string(line)] {
+    boost::asio::post(loop, [weak, level, time = api::wall_now(), text = std::string(line)] {
       const auto self = weak.lock();
       if (!self) return;
       self->streams_.on_log(level, time, text);
@@ -82,15 +82,15 @@ void RpcApi::on_notice(const Notice& notice) {
   server_->limit_unsent();
 }
 
-void RpcApi::on_trouble(const std::string& line) {
+void RpcApi::on_warning(const std::string& line) {
   const auto now = std::chrono::steady_clock::now();
-  if (troubles_ == 0 || now >= troubles_since_ + std::chrono::minutes(1)) {
-    troubles_since_ = now;
-    troubles_ = 0;
+  if (warnings_ == 0 || now >= warnings_since_ + std::chrono::minutes(1)) {
+    warnings_since_ = now;
+    warnings_ = 0;
   }
-  if (++troubles_ > kTroublesPerMinute) return;
+  if (++warnings_ > kWarningsPerMinute) return;
   log_.warning("Serf's RPC: " + line +
-               (troubles_ == kTroublesPerMinute ? " (for a minute, more of these are only counted)" : ""));
+               (warnings_ == kWarningsPerMinute ? " (for a minute, more of these are only counted)" : ""));
 }
 
 }  // namespace hearsay::agent::serf_rpc

@@ -50,15 +50,15 @@ class RpcApi final : rpc::Handler {
     return roles_.give(client, token);
   }
   void drop_role(const rpc::Client& client) override { roles_.drop(client); }
-  void on_trouble(const std::string& line) override;
+  void on_warning(const std::string& line) override;
 
   Log& log_;
   std::shared_ptr<Commands> commands_;
   Queries queries_;
   Streams streams_;
   ClientRoles roles_;
-  std::chrono::steady_clock::time_point troubles_since_{};
-  unsigned troubles_ = 0;
+  std::chrono::steady_clock::time_point warnings_since_{};
+  unsigned warnings_ = 0;
   std::unique_ptr<rpc::Server> server_;
 };
 

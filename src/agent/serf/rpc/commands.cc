@@ -94,7 +94,7 @@ void Commands::run(const rpc::Client& client, std::uint64_t /*seq*/, const rpc::
         if (!done && done.error().is_forbidden) return client->respond(describe(done.error()));
         const bool waits = !done && done.error().code == Errc::wrong_state;
         if (waits) {
-          std::erase_if(self->forced_, [](const auto& one) { return one.second.until < Clock::now(); });
+          std::erase_if(self->forced_, [](const auto& entry) { return entry.second.until < Clock::now(); });
           self->forced_[request.node] = {request.prune, Clock::now() + kForcedFor};
         }
         if (!done)

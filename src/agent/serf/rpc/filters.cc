@@ -71,8 +71,8 @@ std::optional<StreamFilter> StreamFilter::read(std::string_view text) {
 }
 
 bool StreamFilter::takes(std::string_view event, std::string_view name) const {
-  return std::ranges::any_of(wanted_, [&](const One& one) {
-    return one.event == "*" || (one.event == event && (one.name.empty() || one.name == name));
+  return std::ranges::any_of(wanted_, [&](const Wanted& filter) {
+    return filter.event == "*" || (filter.event == event && (filter.name.empty() || filter.name == name));
   });
 }
 
@@ -88,10 +88,10 @@ Needs StreamFilter::needs() const {
 }
 
 void StreamFilter::add_queries(std::set<std::string>& names) const {
-  for (const One& one : wanted_) {
-    if (one.event != "*" && one.event != "query") continue;
+  for (const Wanted& filter : wanted_) {
+    if (filter.event != "*" && filter.event != "query") continue;
     // A Serf agent may ask a name that TakeQueries refuses.
-    names.insert(fault_of_query_name(one.name) ? "*" : one.name);
+    names.insert(fault_of_query_name(filter.name) ? "*" : filter.name);
   }
 }
 

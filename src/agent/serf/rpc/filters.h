@@ -42,11 +42,11 @@ class StreamFilter {
   Needs needs() const;
 
  private:
-  struct One {
+  struct Wanted {
     std::string event;
     std::string name;  // empty: all
   };
-  std::vector<One> wanted_;
+  std::vector<Wanted> wanted_;
 };
 
 }  // namespace hearsay::agent::serf_rpc

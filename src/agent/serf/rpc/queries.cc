@@ -110,7 +110,7 @@ void Queries::ask(const std::shared_ptr<Running>& running, const rpc::Query& req
 
 void Queries::forget(const rpc::Client& client, const Running* running) {
   auto& all = running_[client];
-  std::erase_if(all, [&](const auto& one) { return one.get() == running; });
+  std::erase_if(all, [&](const auto& query) { return query.get() == running; });
   if (all.empty()) running_.erase(client);
 }
 

@@ -35,9 +35,9 @@ Tags handler_stats(const std::vector<Handler>& handlers) {
   Tags out;
   for (const Handler& handler : handlers) {
     for (const std::string& name : handler.names) {
-      const std::string one = name == "*" ? "" : name;
-      if (handler.of == Handler::Of::event) out["user:" + one] = script_of(handler);
-      if (handler.of == Handler::Of::query) out["query:" + one] = script_of(handler);
+      const std::string event_name = name == "*" ? "" : name;
+      if (handler.of == Handler::Of::event) out["user:" + event_name] = script_of(handler);
+      if (handler.of == Handler::Of::query) out["query:" + event_name] = script_of(handler);
       if (handler.of == Handler::Of::member) out["member-" + name + ":"] = script_of(handler);
     }
   }

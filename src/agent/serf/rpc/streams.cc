@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "agent/handlers/serf_script.h"
-#include "agent/text.h"
+#include "api/text.h"
 #include "hearsay/events.h"
 #include "rpc/response.h"
 
@@ -33,9 +33,9 @@ std::string serf_log_line(LogLevel level, WallTime time, std::string_view line) 
   ::localtime_r(&seconds, &local);
   std::array<char, 32> stamp{};
   const std::size_t size = std::strftime(stamp.data(), stamp.size(), "%Y/%m/%d %H:%M:%S", &local);
-  const auto word = std::ranges::find_if(kSerfLevels, [&](const auto& one) { return one.second == level; });
+  const auto word = std::ranges::find_if(kSerfLevels, [&](const auto& entry) { return entry.second == level; });
   return std::string(stamp.data(), size) + " [" + std::string(word->first) +
-         "] agent: " + printable(line.substr(0, kMonitorLineBytesMax));
+         "] agent: " + api::printable(line.substr(0, kMonitorLineBytesMax));
 }
 
 }  // namespace
@@ -55,7 +55,7 @@ void Streams::run(const rpc::Client& client, std::uint64_t seq, const rpc::Strea
 void Streams::run(const rpc::Client& client, std::uint64_t seq, const rpc::Monitor& request) {
   std::string word = request.level.substr(0, 40);
   for (char& c : word) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  const auto level = std::ranges::find_if(kSerfLevels, [&](const auto& one) { return one.first == word; });
+  const auto level = std::ranges::find_if(kSerfLevels, [&](const auto& entry) { return entry.first == word; });
   if (level == kSerfLevels.end()) return client->respond("Unknown log level: " + word);
   auto& monitor = subscribers_[client].monitor;
   if (monitor) return client->respond("Monitor already exists");
@@ -135,7 +135,7 @@ void Streams::on_notice(const Notice& notice) {
 void Streams::on_query(const QueryAsked& query) {
   if (!push("query", query.name, [&] { return rpc::encode_query_event(++queries_, query); })) return;
   if (query.ticket == 0) return;
-  std::erase_if(open_, [](const OpenQuery& one) { return one.ticket->answered || one.until < Clock::now(); });
+  std::erase_if(open_, [](const OpenQuery& open) { return open.ticket->answered || open.until < Clock::now(); });
   if (open_.size() >= kOpenQueriesMax) open_.pop_front();
   open_.push_back({queries_, desk_.ticket(query.ticket), Clock::now() + query.patience, query.name});
 }

@@ -243,6 +243,32 @@ TEST_P(Admitters, a_writer_is_not_retired_while_its_last_write_is_with_a_member_
   EXPECT_LE(cluster.node(0).read(ReadIdentities{}).members.size(), 6 + settings.limits.past_identities_max);
 }
 
+TEST_P(Admitters, a_member_that_nobody_remembers_holds_up_only_the_writers_that_it_may_have_met) {
+  const std::string invitation = reusable();
+  const Place holder = join(invitation);
+  settings.ephemeral = true;
+  const Place writer = join(invitation, "writer");
+  for (Place full = 0; full < holder; ++full) cluster.crash(full);
+  ASSERT_TRUE(attempt(writer, WriteKv{{"web/result", "done"}}, 5s).answer.has_value());
+  cluster.run_for(60s);
+  cluster.crash(writer);
+  cut_off(holder);
+  cluster.pause(holder);
+  cluster.restart(0, Incarnation{100});
+  cluster.run_for(120s);
+  ask(0, Revoke{"writer"});
+
+  for (int i = 0; i < 30; ++i) leave(join(invitation));
+  cluster.run_for(120s);
+  ASSERT_FALSE(cluster.node(0).member(sim::name_of(holder)));
+  EXPECT_LE(cluster.node(0).read(ReadIdentities{}).members.size(), 7 + settings.limits.past_identities_max);
+
+  cluster.network().heal();
+  cluster.resume(holder);
+  cluster.run_for(180s);
+  EXPECT_TRUE(cluster.node(0).read(ReadKv{"web/result"}));
+}
+
 TEST_P(Admitters, an_ephemeral_member_that_was_forgotten_during_a_pause_returns_at_once) {
   settings.ephemeral = true;
   const Place job = join(reusable(), "job");

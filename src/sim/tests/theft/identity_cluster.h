@@ -66,8 +66,8 @@ class IdentityCluster : public testing::TestWithParam<std::uint64_t>, SimulatedC
 
   std::string valid_at(Place place) {
     std::string names;
-    for (const Identity& one : cluster.node(place).read(ReadIdentities{}).members)
-      names += one.revoked ? "" : one.name;
+    for (const Identity& identity : cluster.node(place).read(ReadIdentities{}).members)
+      names += identity.revoked ? "" : identity.name;
     return names;
   }
   // Until the network is healed.

@@ -35,8 +35,8 @@ class RecordedTraffic : public sim::IdentityCluster {
     cluster.run_for(1us);
     const std::uint64_t before = messages_read();
     // The last ones may still be on their way.
-    for (const Datagram& one : std::span(recorded).first(recorded.size() - 4 * kNodes))
-      cluster.intrude(one.to, sim::address_of(one.from), one.bytes);
+    for (const Datagram& datagram : std::span(recorded).first(recorded.size() - 4 * kNodes))
+      cluster.intrude(datagram.to, sim::address_of(datagram.from), datagram.bytes);
     cluster.run_for(1us);
     return messages_read() - before;
   }
@@ -58,7 +58,8 @@ class RecordedTraffic : public sim::IdentityCluster {
 TEST_P(RecordedTraffic, none_has_the_permanent_key_and_none_is_read_again) {
   form();
   ASSERT_GT(recorded.size(), 50u);
-  for (const Datagram& one : recorded) EXPECT_NE(static_cast<wire::Type>(one.bytes[0]), wire::Type::pair_sealed);
+  for (const Datagram& datagram : recorded)
+    EXPECT_NE(static_cast<wire::Type>(datagram.bytes[0]), wire::Type::pair_sealed);
   EXPECT_EQ(replay(), 0u);
   EXPECT_GT(cluster.node(1).counters()[Count::dropped_repeated_frames], 10u);
   cluster.crash(1);

@@ -55,9 +55,9 @@ class Removals : public sim::IdentityCluster {
     cluster.run_for(300s);
   }
   void send(Place to, const sim::Thief::Messages& messages) {
-    for (const Bytes& one : messages)
+    for (const Bytes& message : messages)
       cluster.intrude(to, sim::address_of(kLiar),
-                      thief->seal(sim::name_of(to), cluster.node(to).read(engine::ReadLinkKey{}), one));
+                      thief->seal(sim::name_of(to), cluster.node(to).read(engine::ReadLinkKey{}), message));
   }
 
   sim::ToyAead aead;

@@ -199,8 +199,36 @@ TEST_P(SignedWrites, a_narrowed_member_still_gets_its_writes_confirmed_and_is_be
     return cluster.node(place).info().of<KvFigures>().past_writers > 0;
   };
   EXPECT_FALSE(knows_its_writes(kFull));
-  cluster.run_for(kForgetAfter);
+  cluster.run_for(kForgetAfter + 2min);
   for (const Place place : {kFull, kRelay, kLate}) EXPECT_TRUE(knows_its_writes(place));
+}
+
+TEST_P(SignedWrites, a_narrowed_member_is_believed_again_once_the_missing_member_is_revoked) {
+  cluster.crash(kLate);
+  ask(kFull, Certify{"n1", {"narrower", {"kv:app/b"}}});
+  cluster.run_for(10s);
+  ask(kWriter, WriteKv{{"app/b", "1"}});
+  ask(kWriter, WriteKv{{"app/b", std::nullopt}});
+  cluster.run_for(2 * kForgetAfter);
+  EXPECT_EQ(cluster.node(kFull).info().of<KvFigures>().past_writers, 0u);
+  ask(kFull, Revoke{"n3"});
+  cluster.run_for(3min);
+  EXPECT_GT(cluster.node(kFull).info().of<KvFigures>().past_writers, 0u);
+}
+
+TEST_P(SignedWrites, nobody_waits_for_a_member_that_has_left_even_after_a_restart) {
+  cluster.command(kLate, Leave{CommandId{}});
+  cluster.run_for(10s);
+  for (const Place place : {kFull, kWriter, kRelay, kLate}) cluster.crash(place);
+  for (const Place place : {kFull, kWriter, kRelay}) cluster.restart(place, Incarnation{100});
+  cluster.run_for(60s);
+  ASSERT_FALSE(cluster.node(kFull).member("n3"));
+  ask(kFull, Certify{"n1", {"narrower", {"kv:app/b"}}});
+  cluster.run_for(10s);
+  ask(kWriter, WriteKv{{"app/b", "1"}});
+  ask(kWriter, WriteKv{{"app/b", std::nullopt}});
+  cluster.run_for(kForgetAfter + 3min);
+  EXPECT_GT(cluster.node(kFull).info().of<KvFigures>().past_writers, 0u);
 }
 
 // n1 has written "app/a", and may now write only "app/b". A thief controls it.
@@ -218,17 +246,18 @@ class NarrowedThief : public SignedWrites {
   // The admitter returns without any entries, and finds only the thief. All would believe it about a deletion.
   // `wiped` also return without entries, and `away` stay cut off meanwhile.
   void deceive_the_admitter(sim::StreamForger::Lie lie, const std::vector<Place>& wiped = {kFull},
-                            const std::vector<Place>& away = {kRelay, kLate}) {
+                            const std::vector<Place>& away = {kRelay, kLate}, Duration lasts = 60s) {
     cluster.on_stream_write = [this, lie](Place from, Place, Bytes& bytes) {
       if (from == kWriter) forger.rewrite(bytes, lie);
     };
     for (const Place place : wiped) cluster.crash(place);
     for (const Place place : away) cut_off(place);
     for (const Place place : wiped) cluster.restart(place, Incarnation{100});
-    cluster.run_for(60s);
+    cluster.run_for(lasts);
     EXPECT_EQ(value_at(kFull, "app/a"), "(none)");
     EXPECT_FALSE(cluster.node(kFull).read(ReadKvHistory{"app/b"}).empty()) << "it has heard nothing of the thief";
     cluster.network().heal();
+    if (lasts > kForgetAfter) cluster.command(kRelay, Join{CommandId{}, {to_string(sim::address_of(kFull))}});
     cluster.run_for(300s);
   }
 
@@ -251,6 +280,15 @@ TEST_P(NarrowedThief, two_members_that_lack_its_earlier_write_do_not_vouch_for_e
     return thief->comparison_with_lies(message, "n1", narrower, {}, {});
   };
   deceive_the_admitter(lie, {kFull, kLate}, {kRelay});
+  for (const Place place : {kFull, kRelay, kLate}) EXPECT_EQ(value_at(place, "app/a"), "1");
+}
+
+TEST_P(NarrowedThief, it_cannot_delete_a_write_whose_only_holder_was_forgotten) {
+  ask(kWriter, WriteKv{{"app/b", "1"}});
+  const auto lie = [this](const wire::StreamMessage& message) {
+    return thief->comparison_with_lies(message, "n1", narrower, {}, {});
+  };
+  deceive_the_admitter(lie, {kFull, kLate}, {kRelay}, 3 * kForgetAfter);
   for (const Place place : {kFull, kRelay, kLate}) EXPECT_EQ(value_at(place, "app/a"), "1");
 }
 

@@ -32,9 +32,9 @@ class StolenMember : public sim::IdentityCluster {
   }
 
   void send(Place to, const sim::Thief::Messages& messages) {
-    for (const Bytes& one : messages)
+    for (const Bytes& message : messages)
       cluster.intrude(to, sim::address_of(kThief),
-                      thief->seal(sim::name_of(to), cluster.node(to).read(engine::ReadLinkKey{}), one));
+                      thief->seal(sim::name_of(to), cluster.node(to).read(engine::ReadLinkKey{}), message));
   }
   void write_everything(Place to, Place author, const std::string& name) {
     send(to, thief->writes({sim::name_of(author), sim::address_of(author)}, name, cluster.now().wall));

@@ -1,4 +1,4 @@
-#include "agent/text.h"
+#include "api/text.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 
 #include "http/json.h"
 
-namespace hearsay::agent {
+namespace hearsay::api {
 namespace {
 
 // Characters that change the writing direction, with which a name could look like another, and separators of lines
@@ -53,4 +53,4 @@ std::string printable(std::string_view text) {
   return out;
 }
 
-}  // namespace hearsay::agent
+}  // namespace hearsay::api

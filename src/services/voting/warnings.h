@@ -11,7 +11,7 @@ namespace hearsay::services::voting {
 
 // What this member knows: of its own voter, and of the voters that it asks. `voter` and `candidate` may be null.
 // `strangers`: the voters that are no members.
-std::vector<std::string> troubles_of(Time now, const Terms& terms, const Voter* voter, const Candidate* candidate,
+std::vector<std::string> warnings_of(Time now, const Terms& terms, const Voter* voter, const Candidate* candidate,
                                      const std::vector<std::string>& strangers);
 
 }  // namespace hearsay::services::voting

@@ -14,7 +14,7 @@ namespace hearsay::services::kv {
 inline constexpr std::uint64_t kApartMs = 600'000;
 
 // Why others would refuse our next write; none: they would accept it.
-std::optional<Error> fault_of_time(const component::Context& context, const Clock& clock);
+std::optional<Error> validate_time(const component::Context& context, const Clock& clock);
 
 // Warns of wrong clocks, at most once in ten minutes.
 class ClockWarnings {

@@ -1,20 +1,12 @@
-// Texts that configuration, API and command line share: durations, times, suggestions.
+// Texts that configuration, API and command line share: times, and text that is safe to print.
 #pragma once
 
 #include <string>
 #include <string_view>
 
-#include "base/duration_text.h"
-#include "base/words.h"
-#include "hearsay/bytes.h"
 #include "hearsay/time.h"
 
-namespace hearsay::agent {
-
-using base::closest;
-using base::duration_text;
-using base::parse_duration;
-using base::to_number;
+namespace hearsay::api {
 
 // "2026-11-21T01:47:08.123Z", UTC.
 std::string time_text(WallTime time);
@@ -25,4 +17,4 @@ WallTime wall_now();
 // writing direction or end a line \uNNNN, and broken UTF-8 U+FFFD.
 std::string printable(std::string_view text);
 
-}  // namespace hearsay::agent
+}  // namespace hearsay::api

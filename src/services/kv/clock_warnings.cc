@@ -1,4 +1,4 @@
-#include "services/kv/clock_faults.h"
+#include "services/kv/clock_warnings.h"
 
 #include <algorithm>
 #include <string>
@@ -21,7 +21,7 @@ std::string text_of(std::uint64_t ms) {
 
 }  // namespace
 
-std::optional<Error> fault_of_time(const Context& context, const Clock& clock) {
+std::optional<Error> validate_time(const Context& context, const Clock& clock) {
   const std::uint64_t latest = clock.latest_of_most(context.now);
   const std::uint64_t next = clock.next(context.now);
   if (context.members.up() < 2 || next <= latest) return std::nullopt;

@@ -1,4 +1,4 @@
-// Why bytes could not be decoded. This is always the peer's fault, so it is counted and never asserted.
+// Why bytes could not be decoded. This is always caused by the peer, so it is counted and never asserted.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 
 namespace hearsay::wire {
 
-enum class Fault : std::uint8_t {
+enum class DecodeError : std::uint8_t {
   truncated,    // fewer bytes than a length or a type promises
   malformed,    // not what the format allows there
   too_deep,     // nested beyond the bound
@@ -20,10 +20,10 @@ enum class Fault : std::uint8_t {
   bad_crc,      // the checksum is wrong
   replayed,     // it is authentic, but was received before
 };
-const char* name_of(Fault fault);
-Count counter_of(Fault fault);
+const char* name_of(DecodeError error);
+Count counter_of(DecodeError error);
 
 template <class T>
-using Decoded = Result<T, Fault>;
+using Decoded = Result<T, DecodeError>;
 
 }  // namespace hearsay::wire

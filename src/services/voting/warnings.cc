@@ -1,4 +1,4 @@
-#include "services/voting/troubles.h"
+#include "services/voting/warnings.h"
 
 #include <algorithm>
 #include <optional>
@@ -9,7 +9,7 @@ namespace hearsay::services::voting {
 
 namespace {
 
-using Trouble = std::optional<std::string>;
+using Warning = std::optional<std::string>;
 
 // A voter counts as silent after a lease without an answer, and at the latest after this time.
 constexpr Duration kSilentAfter = std::chrono::seconds(5);
@@ -28,7 +28,7 @@ std::string other_list(const wire::ListId& theirs, const VoterList& ours) {
          std::to_string(ours.number) + "; give all the newer one";
 }
 
-Trouble of_own_list(const VoterList& configured, const VoterList& held) {
+Warning of_own_list(const VoterList& configured, const VoterList& held) {
   const std::string has = "has voted with list " + std::to_string(held.number) + " (" + base::in_words(held.names);
   const std::string next = std::to_string(held.number + 1);
   if (follows(configured, held))
@@ -38,16 +38,16 @@ Trouble of_own_list(const VoterList& configured, const VoterList& held) {
          next + "\"";
 }
 
-Trouble of_own_voter(Time now, const Terms& terms, const Voter* voter) {
+Warning of_own_voter(Time now, const Terms& terms, const Voter* voter) {
   if (voter == nullptr) return kNoDisk;
   if (!voter->disk_error().empty()) return "cannot keep votes: " + voter->disk_error();
   if (voter->disk_hangs(now)) return "cannot keep votes: its disk does not answer; look in the kernel's log";
   if (!voter->kept()) return kLearning;
   if (voter->kept()->voters != terms.voters) return of_own_list(terms.voters, voter->kept()->voters);
-  return now < voter->quiet_until() ? Trouble(kStarting) : std::nullopt;
+  return now < voter->quiet_until() ? Warning(kStarting) : std::nullopt;
 }
 
-Trouble as_candidate_hears(Time now, const Terms& terms, const Candidate& candidate, const std::string& voter) {
+Warning as_candidate_hears(Time now, const Terms& terms, const Candidate& candidate, const std::string& voter) {
   const auto heard = candidate.heard().find(voter);
   const bool has_answered = heard != candidate.heard().end();
   const Time since = std::max(candidate.asks_since(), has_answered ? heard->second.asked : Time{});
@@ -74,36 +74,36 @@ Trouble as_candidate_hears(Time now, const Terms& terms, const Candidate& candid
   return std::nullopt;
 }
 
-Trouble as_voter_hears(const Terms& terms, const Voter& own, const std::string& voter) {
+Warning as_voter_hears(const Terms& terms, const Voter& own, const std::string& voter) {
   if (!own.inquires() || own.reports().empty()) return std::nullopt;
   const auto report = own.reports().find(voter);
   if (report == own.reports().end()) return kSilent;
   const wire::ListId& theirs = report->second.configured;
   if (theirs.number == 0) return kNoVoter;
-  return theirs == id_of(terms.voters) ? std::nullopt : Trouble(other_list(theirs, terms.voters));
+  return theirs == id_of(terms.voters) ? std::nullopt : Warning(other_list(theirs, terms.voters));
 }
 
 }  // namespace
 
-std::vector<std::string> troubles_of(Time now, const Terms& terms, const Voter* voter, const Candidate* candidate,
+std::vector<std::string> warnings_of(Time now, const Terms& terms, const Voter* voter, const Candidate* candidate,
                                      const std::vector<std::string>& strangers) {
-  std::vector<std::string> troubles;
+  std::vector<std::string> warnings;
   for (const std::string& name : terms.voters.names) {
-    Trouble trouble;
+    Warning warning;
     if (name == terms.self) {
-      trouble = of_own_voter(now, terms, voter);
+      warning = of_own_voter(now, terms, voter);
     } else if (std::ranges::find(strangers, name) != strangers.end()) {
-      trouble = "is no member; let it join, or correct its name";
+      warning = "is no member; let it join, or correct its name";
     } else if (candidate != nullptr) {
-      trouble = as_candidate_hears(now, terms, *candidate, name);
+      warning = as_candidate_hears(now, terms, *candidate, name);
     } else if (voter != nullptr) {
-      trouble = as_voter_hears(terms, *voter, name);
+      warning = as_voter_hears(terms, *voter, name);
     }
-    if (trouble) troubles.push_back("the voter " + name + " " + *trouble);
+    if (warning) warnings.push_back("the voter " + name + " " + *warning);
   }
   if (candidate != nullptr && candidate->is_exhausted())
-    troubles.emplace_back("somebody has used the greatest epoch; elect under another name");
-  return troubles;
+    warnings.emplace_back("somebody has used the greatest epoch; elect under another name");
+  return warnings;
 }
 
 }  // namespace hearsay::services::voting

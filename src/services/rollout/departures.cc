@@ -1,0 +1,76 @@
+#include "services/rollout/departures.h"
+
+#include <algorithm>
+#include <set>
+
+#include "wire/encoded.h"
+#include "wire/state.h"
+
+namespace hearsay::services::rollout {
+
+using component::Context;
+
+namespace {
+
+constexpr Duration kAskingStep = std::chrono::milliseconds(500);
+constexpr Duration kAskedAgainAfter = std::chrono::seconds(30);
+// A member may have been saved as up for so long after its leave.
+constexpr Duration kLeaveUnnoticed = std::chrono::minutes(1);
+
+}  // namespace
+
+void Departures::on_left(Time now, const std::string& name) {
+  former_->forget_if([&](const EphemeralParticipant& former) { return former.name == name; });
+  on_back(name);
+  if (left_.size() >= wire::RolloutDepartures::kMembersMax) left_.pop_front();
+  left_.emplace_back(name, now);
+}
+
+void Departures::on_back(std::string_view name) {
+  std::erase_if(left_, [&](const auto& entry) { return entry.first == name; });
+}
+
+void Departures::on_request(Context& context, StreamId stream, const wire::RolloutDepartures& request) const {
+  const std::map<std::string_view, Time> left_at(left_.begin(), left_.end());
+  wire::RolloutDepartures answer;
+  for (const auto& member : request.members) {
+    const auto left = left_at.find(member.name);
+    if (left != left_at.end() && context.now.steady - left->second <= std::chrono::seconds(member.within_seconds))
+      answer.members.push_back(member);
+  }
+  context.out.answer(stream, wire::OnStream{ByteView(wire::encoded(answer)).subspan(1)});
+}
+
+void Departures::ask_next(Context& context, const std::vector<MemberId>& witnesses) {
+  if (due_ != kNever && context.now.steady < due_) return;
+  due_ = context.after(kAskingStep);
+  const auto next = std::ranges::min_element(
+      witnesses, {}, [this](MemberId id) { return asked_at_.contains(id) ? asked_at_.at(id) : Time::min(); });
+  if (next == witnesses.end()) return;
+  if (asked_at_.contains(*next) && context.now.steady - asked_at_.at(*next) < kAskedAgainAfter) return;
+  asked_at_[*next] = context.now.steady;
+
+  const std::vector<EphemeralParticipant> missed = former_->counted(context.now.wall);
+  wire::RolloutDepartures request;
+  for (const EphemeralParticipant& former : missed) {
+    if (request.members.size() == wire::RolloutDepartures::kMembersMax) break;
+    const auto within = std::chrono::ceil<std::chrono::seconds>(context.now.wall - former.last_up + LastUpStep(1) +
+                                                                kLeaveUnnoticed);
+    request.members.push_back({former.name, static_cast<std::uint32_t>(std::max<std::int64_t>(within.count(), 0))});
+  }
+  context.out.request(context.members.address(*next), context.after(context.config.swim.stream_timeout),
+                      wire::OnStream{ByteView(wire::encoded(request)).subspan(1)});
+}
+
+void Departures::stop_asking() {
+  due_ = kNever;
+  asked_at_.clear();
+}
+
+void Departures::on_answer(const wire::RolloutDepartures& answer) {
+  std::set<std::string_view> left;
+  for (const auto& member : answer.members) left.insert(member.name);
+  former_->forget_if([&](const EphemeralParticipant& former) { return left.contains(former.name); });
+}
+
+}  // namespace hearsay::services::rollout

@@ -1,0 +1,37 @@
+// Ephemeral participants may leave while all other participants are switched off. After their restart, those would
+// take that for a partition (former_participants.h). So every member remembers such leaves, and is asked for them.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <string>
+
+#include "services/rollout/former_participants.h"
+#include "services/service.h"
+#include "wire/rollouts.h"
+
+namespace hearsay::services::rollout {
+
+class Departures {
+ public:
+  explicit Departures(FormerParticipants& former) : former_(&former) {}
+
+  void on_left(Time now, const std::string& name);
+  // Another machine may have got the name.
+  void on_back(std::string_view name);
+  void on_request(component::Context& context, StreamId stream, const wire::RolloutDepartures& request) const;
+
+  // Asks the next of these members, if that is due. Call it for as long as former participants are missed.
+  void ask_next(component::Context& context, const std::vector<MemberId>& witnesses);
+  void stop_asking();
+  void on_answer(const wire::RolloutDepartures& answer);
+  Time next_deadline() const { return due_; }
+
+ private:
+  FormerParticipants* former_;
+  std::deque<std::pair<std::string, Time>> left_;  // the latest last
+  std::map<MemberId, Time> asked_at_;
+  Time due_ = kNever;
+};
+
+}  // namespace hearsay::services::rollout

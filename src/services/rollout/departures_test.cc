@@ -1,0 +1,33 @@
+#include "services/rollout/departures.h"
+
+#include "support/component_fixture.h"
+
+namespace hearsay::services::rollout {
+namespace {
+
+class DeparturesTest : public tests::ComponentFixture {
+ protected:
+  std::size_t confirmed(std::string_view name, std::uint32_t within_seconds) {
+    auto now_context = context();
+    departures.on_request(now_context, StreamId{1}, {{{name, within_seconds}}});
+    const auto& answer = std::get<component::Outbox::Answer>(out->items().back());
+    const auto message = std::get<wire::User>(**wire::decode_stream_message(out->message(answer.message), 1, 4096));
+    return wire::decode_rollout_departures(message.payload.subspan(2))->members.size();
+  }
+
+  FormerParticipants former;
+  Departures departures{former};
+};
+
+TEST_F(DeparturesTest, a_leave_says_nothing_about_a_later_machine_with_the_same_name) {
+  departures.on_left(steady, "w1");
+  steady += std::chrono::seconds(1000);
+  EXPECT_EQ(confirmed("w1", 1000), 1u);
+  EXPECT_EQ(confirmed("w2", 1000), 0u);
+  EXPECT_EQ(confirmed("w1", 999), 0u);
+  departures.on_back("w1");
+  EXPECT_EQ(confirmed("w1", 1000), 0u);
+}
+
+}  // namespace
+}  // namespace hearsay::services::rollout
