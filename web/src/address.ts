@@ -18,9 +18,9 @@ addEventListener("hashchange", () => {
 
 /** One choice; empty if it was not made. A component that reads it is only drawn again when this one changes. */
 export function chosen(name: string): string {
-  const one = watched.get(name) ?? computed(() => address.value.get(name) ?? "");
-  watched.set(name, one);
-  return one.value;
+  const choice = watched.get(name) ?? computed(() => address.value.get(name) ?? "");
+  watched.set(name, choice);
+  return choice.value;
 }
 
 // Choosing a view drops all earlier choices but the theme and the position of a playback.

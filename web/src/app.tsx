@@ -12,23 +12,28 @@ import { SeenBy, Sentence } from "./parts/sentence";
 import { run } from "./playback";
 import { AgentView } from "./views/agent";
 import { ConfigurationView } from "./views/configuration";
+import { IdentitiesView } from "./views/identities";
 import { MemberPanel } from "./views/member";
 import { MembersView } from "./views/members";
 import { ReachView } from "./views/reach";
 import { RolesView } from "./views/roles";
+import { RolloutsView } from "./views/rollouts";
 import { ServicesView } from "./views/services";
 import { SpreadView } from "./views/spread";
 import { TimeView } from "./views/time";
 
+// The first name is in people's links, so it stays when a label changes.
 const TABS: [string, string, ComponentType | null][] = [
   ["members", "Members", null],
-  ["reach", "Reach", ReachView],
-  ["spread", "Spread", SpreadView],
-  ["time", "Time", TimeView],
-  ["configuration", "Configuration", ConfigurationView],
   ["services", "Services", ServicesView],
-  ["roles", "Leaders, ring", RolesView],
-  ["agent", "Agent", AgentView],
+  ["configuration", "Key-value store", ConfigurationView],
+  ["rollouts", "Rollouts", RolloutsView],
+  ["identities", "Identities", IdentitiesView],
+  ["roles", "Leaders & topology", RolesView],
+  ["reach", "Connectivity", ReachView],
+  ["spread", "Propagation", SpreadView],
+  ["time", "Timeline", TimeView],
+  ["agent", "This agent", AgentView],
 ];
 
 // The other views ask the agent, and a playback has none.

@@ -49,7 +49,7 @@ export interface Point { at: number; value: number }
 
 /** How many members had one of these statuses. Exact since `completeSince`; before that, as the samples say. */
 export function countsOver(statuses: ("alive" | "suspect" | "failed")[], present: Member[], notices: Notice[], samples: Sample[], completeSince: number): Point[] {
-  const counts = (status?: Status | null) => Number(statuses.some((one) => one === status));
+  const counts = (status?: Status | null) => Number(statuses.some((wanted) => wanted === status));
   let value = present.reduce((sum, member) => sum + counts(member.status), 0);
   const exact: Point[] = [];
   for (const notice of [...notices].reverse()) {

@@ -47,8 +47,8 @@ const sequenceOf = (id: string) => Number(id.slice(id.lastIndexOf("-") + 1));
 
 function merged<T extends { id: string; at: string }>(known: T[], news: T[]): T[] {
   const oldest = now.peek() - HOUR_MS;
-  return [...new Map([...known, ...news].map((one) => [one.id, one])).values()]
-    .filter((one) => Date.parse(one.at) >= oldest)
+  return [...new Map([...known, ...news].map((notice) => [notice.id, notice])).values()]
+    .filter((notice) => Date.parse(notice.at) >= oldest)
     .sort((a, b) => sequenceOf(a.id) - sequenceOf(b.id));
 }
 

@@ -38,7 +38,7 @@ export function colouring(members: Member[], field: string, states: States): Col
     const standing = paintStanding(member);
     if (standing.tone !== "alive") return standing;
     const value = fieldOf(member, field, states);
-    return { tone: value ? toneOf(value) : "unknown", label: value || "no value", troubled: false };
+    return { tone: value ? toneOf(value) : "unknown", label: value || "no value", hasProblem: false };
   };
   return { paint, legend };
 }

@@ -1,4 +1,4 @@
-// All members at a glance, in groups. Few are tiles with names. Many are dots, and those in trouble are named below.
+// All members at a glance, in groups. Few are tiles with names. Many are dots, and those with problems are named below.
 import { useMemo } from "preact/hooks";
 import { go } from "../address";
 import type { Member } from "../agent/answers";
@@ -9,7 +9,7 @@ import { Marked, MemberLinks } from "./basics";
 export interface Paint {
   tone: string; // the class of its colour
   label: string;
-  troubled: boolean;
+  hasProblem: boolean;
   differs?: boolean;
 }
 
@@ -18,7 +18,7 @@ const GROUPS_MAX = 200;
 
 export function paintStanding(member: Member): Paint {
   const standing = standingOf(member);
-  return { tone: standing, label: standing, troubled: standing !== "alive" && standing !== "left" };
+  return { tone: standing, label: standing, hasProblem: standing !== "alive" && standing !== "left" };
 }
 
 // One handler for the whole map: thousands of links would have to be drawn again whenever the address changes.
@@ -29,26 +29,26 @@ function open(event: MouseEvent): void {
 
 function Group({ title, members, paint, tiles }: { title: string; members: Member[]; paint: (member: Member) => Paint; tiles: boolean }) {
   const painted = members.map((member) => ({ name: member.name, ...paint(member) }));
-  const troubles = grouped(painted.filter((one) => one.troubled), (one) => one.label);
-  const classOf = (one: Paint) => `${one.tone}${one.differs ? " differs" : ""}`;
+  const problems = grouped(painted.filter((mark) => mark.hasProblem), (mark) => mark.label);
+  const classOf = (mark: Paint) => `${mark.tone}${mark.differs ? " differs" : ""}`;
   return (
     <div class="group">
       <h3>{title} <span class="quiet">{count(members.length)}</span></h3>
       {tiles ? (
         <div class="tiles">
-          {painted.map((one) => (
-            <button key={one.name} class={`tile ${classOf(one)}`} data-member={one.name} title={one.name}>
-              <b class="name">{one.name}</b> <Marked as={one.tone}>{one.label}</Marked>
+          {painted.map((mark) => (
+            <button key={mark.name} class={`tile ${classOf(mark)}`} data-member={mark.name} title={mark.name}>
+              <b class="name">{mark.name}</b> <Marked as={mark.tone}>{mark.label}</Marked>
             </button>
           ))}
         </div>
       ) : (
         <>
           <div class="dots" aria-hidden>
-            {painted.map((one) => <i class={`mark ${classOf(one)}`} data-member={one.name} title={`${one.name}: ${one.label}`} />)}
+            {painted.map((mark) => <i class={`mark ${classOf(mark)}`} data-member={mark.name} title={`${mark.name}: ${mark.label}`} />)}
           </div>
-          {troubles.map(([label, some]) => (
-            <p key={label}><Marked as={some[0]?.tone ?? ""}>{label}:</Marked> <MemberLinks names={some.map((one) => one.name)} most={5} /></p>
+          {problems.map(([label, some]) => (
+            <p key={label}><Marked as={some[0]?.tone ?? ""}>{label}:</Marked> <MemberLinks names={some.map((mark) => mark.name)} most={5} /></p>
           ))}
         </>
       )}

@@ -28,7 +28,7 @@ function latest(notices: Notice[], most: number): Notice[] {
   const [first] = notices;
   const shown = notices.slice(-most);
   if (first?.kind !== "started" || shown.includes(first)) return shown;
-  return shown.some((one) => one.kind === "joined" && Date.parse(one.at) - Date.parse(first.at) < MEETING_MS) ? [first, ...shown] : shown;
+  return shown.some((notice) => notice.kind === "joined" && Date.parse(notice.at) - Date.parse(first.at) < MEETING_MS) ? [first, ...shown] : shown;
 }
 
 export function News({ notices, most }: { notices: Notice[]; most: number }) {

@@ -18,7 +18,8 @@ function targetOf(part: SummaryPart): Choices {
     case "alive": return members;
     case "suspect": case "failed": case "leaving": case "unreachable":
       return { ...members, status: part.kind, member: part.members.length === 1 ? (part.members[0] ?? "") : "" };
-    case "stores": case "rollouts_halted": case "rollouts_blocked": return { view: "configuration" };
+    case "stores": return { view: "configuration" };
+    case "rollouts_halted": case "rollouts_blocked": return { view: "rollouts" };
     case "services": return { view: "services" };
     case "cut_off": return { view: "agent" };
     default: return { view: "reach" };
@@ -28,10 +29,10 @@ function targetOf(part: SummaryPart): Choices {
 function partsAt(time: number): SummaryPart[] {
   const then = membersAt(time, members.value ?? [], notices.value).map(standingOf).filter((standing) => standing !== "left");
   const number = (kind: Standing) => then.filter((standing) => standing === kind).length;
-  const troubles = (["suspect", "failed", "leaving", "unreachable"] as const).filter(number);
+  const problems = (["suspect", "failed", "leaving", "unreachable"] as const).filter(number);
   return [
     { kind: "alive", level: "good", count: number("alive"), text: `${count(number("alive"))} of ${count(then.length)} alive`, members: [] },
-    ...troubles.map((kind): SummaryPart => ({ kind, level: kind === "failed" || kind === "unreachable" ? "bad" : "warn", count: number(kind), text: `${count(number(kind))} ${kind}`, members: [] })),
+    ...problems.map((kind): SummaryPart => ({ kind, level: kind === "failed" || kind === "unreachable" ? "bad" : "warn", count: number(kind), text: `${count(number(kind))} ${kind}`, members: [] })),
   ];
 }
 

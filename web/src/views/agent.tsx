@@ -50,7 +50,7 @@ function Tokens() {
                 {(["write", "read", "users", "groups"] as const).map((key) => role[key].length > 0 && <div><span class="quiet">{key}</span> {role[key].join(", ")}</div>)}
               </>
             )])} />}
-          {tokens.length > 0 && <Table heads={["token", "role", "age", "description"]} items={tokens} cells={(one) => [<code>{one.id}</code>, one.role, <Age at={one.created} />, one.description]} />}
+          {tokens.length > 0 && <Table heads={["token", "role", "age", "description"]} items={tokens} cells={(token) => [<code>{token.id}</code>, token.role, <Age at={token.created} />, token.description]} />}
         </>
       )}</Loaded>
     </Card>
@@ -61,7 +61,7 @@ function Settings() {
   const answer = useAnswer<SettingList>("/v1/settings?meanings=true", { everyMs: 30_000 });
   const search = chosen("search").toLowerCase();
   const all = chosen("all") !== "";
-  const isShown = (one: Setting) => (search ? `${one.key} ${one.meaning ?? ""}`.toLowerCase().includes(search) : all || one.source !== "default");
+  const isShown = (setting: Setting) => (search ? `${setting.key} ${setting.meaning ?? ""}`.toLowerCase().includes(search) : all || setting.source !== "default");
   return (
     <Card title="Settings in force" command={["info", "--settings"]}>
       <div class="controls">
@@ -70,10 +70,10 @@ function Settings() {
       </div>
       <Loaded answer={answer}>{({ settings }) => (
         <ul class="settings">
-          {settings.filter(isShown).map((one) => (
-            <li key={one.key} tabIndex={-1} data-row>
-              <div><code><b>{one.key}</b>{one.value && ` = ${one.value}`}</code> <span class="quiet source">{one.where || one.source}</span></div>
-              <div class="quiet">{one.meaning?.split("`").map((text, i) => (i % 2 ? <code>{text}</code> : text))}</div>
+          {settings.filter(isShown).map((setting) => (
+            <li key={setting.key} tabIndex={-1} data-row>
+              <div><code><b>{setting.key}</b>{setting.value && ` = ${setting.value}`}</code> <span class="quiet source">{setting.where || setting.source}</span></div>
+              <div class="quiet">{setting.meaning?.split("`").map((text, i) => (i % 2 ? <code>{text}</code> : text))}</div>
             </li>
           ))}
         </ul>

@@ -8,7 +8,6 @@ import { useAnswer } from "../agent/use_answer";
 import { grouped } from "../fields";
 import { Age, Card, Command, Empty, Loaded, Marked, MemberLink, MemberLinks, Search, Table } from "../parts/basics";
 import { count, counted, operand, timeOfDay } from "../words";
-import { Rollouts } from "./rollouts";
 
 const KEYS_MAX = 2000;
 const OPEN_MAX = 30;
@@ -109,7 +108,6 @@ export function ConfigurationView() {
   return (
     <>
       <Stores />
-      <Rollouts />
       <div class="pair picker">
         <Card title="Keys" command={["kv", "list", ...(prefix ? operand(prefix) : [])]}>
           <div class="controls"><Search label="Keys that begin with" /></div>

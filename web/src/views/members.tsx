@@ -39,8 +39,8 @@ function Differences({ view }: { view: View }) {
   return (
     <p class={differences.length > 0 ? "note warn" : "note"}>
       {differences.length === 0 ? `${there} sees the same as ${here}. ` : `${there} and ${here} differ about ${counted(differences.length, "member")}. `}
-      {differences.slice(0, DIFFERENCES_NAMED).map((one) => (
-        <><MemberLink name={one.member} /> is {one.there ?? "unknown"} for {there}, and {one.here ?? "unknown"} for {here}. </>
+      {differences.slice(0, DIFFERENCES_NAMED).map((difference) => (
+        <><MemberLink name={difference.member} /> is {difference.there ?? "unknown"} for {there}, and {difference.here ?? "unknown"} for {here}. </>
       ))}
       {view.more && "Its answer was cut short. "}
       <a href={href({ as: "" })}>Back to the view of {here}</a>
@@ -67,7 +67,7 @@ const packed = (fields: string[]) => fields.map((field) => field.replace(/[%,]/g
 const unpacked = (text: string) => text.split(",").filter(Boolean).map((field) => field.replace(/%2[5C]/g, decodeURIComponent));
 
 function Columns({ offered, columns }: { offered: string[]; columns: string[] }) {
-  const toggle = (field: string) => adjust({ columns: packed(columns.includes(field) ? columns.filter((one) => one !== field) : [...columns, field]) });
+  const toggle = (field: string) => adjust({ columns: packed(columns.includes(field) ? columns.filter((column) => column !== field) : [...columns, field]) });
   return (
     <details class="menu">
       <summary>Columns</summary>
@@ -94,7 +94,7 @@ function MapAndTable({ all, view }: { all: Member[]; view?: View }) {
     () => matching(byName, search).filter((member) => (status ? standingOf(member) === status : search !== "" || member.status !== "left")),
     [byName, search, status]);
   const rows = useMemo(() => sortedBy(shown, sort.replace(/^-/, ""), sort.startsWith("-"), states), [shown, sort, states]);
-  const differences = useMemo(() => new Map(view?.differences.map((one) => [one.member, one])), [view]);
+  const differences = useMemo(() => new Map(view?.differences.map((difference) => [difference.member, difference])), [view]);
   const { paint, legend } = useMemo(() => {
     const colours = colouring(all, colourBy, states);
     return { ...colours, paint: (member: Member) => ({ ...colours.paint(member), differs: differences.has(member.name) }) };
@@ -132,7 +132,7 @@ function MapAndTable({ all, view }: { all: Member[]; view?: View }) {
 
 function LatestNews() {
   const time = chosenTime() ?? Infinity;
-  return <Card title="Latest updates" command={["timeline"]}><News notices={notices.value.filter((one) => Date.parse(one.at) <= time)} most={8} /></Card>;
+  return <Card title="Latest updates" command={["timeline"]}><News notices={notices.value.filter((notice) => Date.parse(notice.at) <= time)} most={8} /></Card>;
 }
 
 export function MembersView({ other }: { other?: Answer<View> }) {

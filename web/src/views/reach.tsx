@@ -29,7 +29,7 @@ function fine(us: number | null): Cell {
 
 function memberCell(from: Surveyed, to: Surveyed, reach: Reach): Cell {
   if (from === to) return { tone: "self", text: "", words: "itself" };
-  const line = reach.lines.find((one) => one.from === from.name && one.to === to.name);
+  const line = reach.lines.find((link) => link.from === from.name && link.to === to.name);
   if (line) return { tone: "broken", text: "✕", words: line.line };
   if (from.answer !== "answered") return { tone: "unknown", text: "", words: `not known: ${from.name} did not say` };
   if (from.failed?.includes(to.name)) return { tone: "failed", text: "F", words: `${from.name} believes that it has failed` };
@@ -39,7 +39,7 @@ function memberCell(from: Surveyed, to: Surveyed, reach: Reach): Cell {
 
 function groupCell(from: Surveyed[], to: Surveyed[], broken: number): Cell {
   if (broken > 0) return { tone: "broken", text: `✕ ${broken}`, words: counted(broken, "broken link") };
-  const [rows, columns] = [from, to].map((side) => side.filter((one) => one.answer === "answered").slice(0, SAMPLED));
+  const [rows, columns] = [from, to].map((side) => side.filter((surveyed) => surveyed.answer === "answered").slice(0, SAMPLED));
   if (!rows?.length || !columns?.length) return { tone: "unknown", text: "", words: "not known: nobody answered" };
   const trips = rows.flatMap((a) => columns.map((b) => estimateUs(a, b))).filter((us) => us !== null).sort((a, b) => a - b);
   return fine(trips[trips.length >> 1] ?? null);
@@ -77,15 +77,15 @@ function Matrix<T extends Side>({ rows, columns, cell, ofMembers }: { rows: T[];
 
 function Matrices({ reach, groupBy }: { reach: Reach; groupBy: string }) {
   const known = membersByName.value;
-  const all = useMemo(() => reach.members.map((one) => {
-    const member = known.get(one.name);
-    return { ...one, group: groupBy === "none" ? "" : (member && fieldOf(member, groupBy)) || "(none)" };
+  const all = useMemo(() => reach.members.map((surveyed) => {
+    const member = known.get(surveyed.name);
+    return { ...surveyed, group: groupBy === "none" ? "" : (member && fieldOf(member, groupBy)) || "(none)" };
   }).sort((a, b) => compareText(a.group, b.group) || compareText(a.name, b.name)), [reach, known, groupBy]);
-  const groups = grouped(all, (one) => one.group).map(([name, some]) => ({ name, group: name, some }));
+  const groups = grouped(all, (surveyed) => surveyed.group).map(([name, some]) => ({ name, group: name, some }));
   const [from, to] = [chosen("from"), chosen("to")];
 
   if (all.length > SIDE_MAX && groups.length > 1 && groups.length <= SIDE_MAX && !from) {
-    const groupOf = new Map(all.map((one) => [one.name, one.group]));
+    const groupOf = new Map(all.map((surveyed) => [surveyed.name, surveyed.group]));
     return (
       <>
         <Matrix rows={groups} columns={groups} cell={(row, column) => ({
@@ -97,9 +97,9 @@ function Matrices({ reach, groupBy }: { reach: Reach; groupBy: string }) {
     );
   }
   const ends = new Set(reach.lines.flatMap((line) => [line.from, line.to]));
-  const rank = (one: Surveyed) => (ends.has(one.name) ? 0 : one.answer === "answered" ? 2 : 1);
+  const rank = (surveyed: Surveyed) => (ends.has(surveyed.name) ? 0 : surveyed.answer === "answered" ? 2 : 1);
   const side = (group: string) => {
-    const some = all.filter((one) => !group || one.group === group);
+    const some = all.filter((surveyed) => !group || surveyed.group === group);
     const cut = some.length > SIDE_MAX;
     return { shown: cut ? some.sort((a, b) => rank(a) - rank(b)).slice(0, SIDE_MAX) : some, cut };
   };
@@ -108,13 +108,13 @@ function Matrices({ reach, groupBy }: { reach: Reach; groupBy: string }) {
     <>
       {from && <p>From {from} to {to}. <a href={href({ from: "", to: "" })}>All groups</a></p>}
       <Matrix rows={rows.shown} columns={columns.shown} cell={(row, column) => memberCell(row, column, reach)} ofMembers />
-      {(rows.cut || columns.cut) && <Empty>Each side shows {SIDE_MAX} members: those in trouble, and then the first by name.</Empty>}
+      {(rows.cut || columns.cut) && <Empty>Each side shows {SIDE_MAX} members: those with problems, and then the first by name.</Empty>}
     </>
   );
 }
 
 function Lines({ reach }: { reach: Reach }) {
-  const named = (answer: string) => reach.members.filter((one) => one.answer === answer).map((one) => one.name);
+  const named = (answer: string) => reach.members.filter((surveyed) => surveyed.answer === answer).map((surveyed) => surveyed.name);
   const [silent, unable] = [named("silent"), named("unable")];
   return (
     <>
@@ -139,9 +139,9 @@ function FailedElsewhere({ reach }: { reach: Reach }) {
   if (reports.length === 0) return null;
   return (
     <Card title="Failed members that only others know">
-      <Table heads={["member", "who says so", "more"]} items={grouped(reports, (one) => one.name)} cells={([name, some]) => [
+      <Table heads={["member", "who says so", "more"]} items={grouped(reports, (report) => report.name)} cells={([name, some]) => [
         <Marked as="failed"><span class="name">{name}</span></Marked>,
-        <MemberLinks names={some.map((one) => one.witness)} most={5} />,
+        <MemberLinks names={some.map((report) => report.witness)} most={5} />,
         <a href={href({ view: "members", as: some[0]?.witness ?? "", status: "failed" })} data-row>as seen by {some[0]?.witness}</a>,
       ]} />
       <Empty>This agent does not know them: a member that joins or restarts is not told who has failed.</Empty>

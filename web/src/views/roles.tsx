@@ -1,5 +1,5 @@
-// Who leads what, who may write what, how the zones are connected, and who owns how much of the ring.
-import type { ElectionList, IdentityList, LeaderList, RingStatus, ZoneList } from "../agent/answers";
+// Who leads what, how the zones are connected, and who owns how much of the ring.
+import type { ElectionList, LeaderList, RingStatus, ZoneList } from "../agent/answers";
 import { changed } from "../agent/live";
 import { useAnswer } from "../agent/use_answer";
 import { Bar, Card, Empty, Loaded, Marked, MemberLink, Table } from "../parts/basics";
@@ -17,7 +17,7 @@ function Leaders() {
           leader.name, <Marked as={leader.leads ? "good" : "failed"}>{leader.state}</Marked>, <MemberLink name={leader.member} row />, leader.address, leader.epoch,
         ]} />
       )}</Loaded>
-      {elections?.map((election) => election.troubles.map((trouble) => <p class="note warn">{election.name}: {trouble}</p>))}
+      {elections?.map((election) => election.troubles.map((problem) => <p class="note warn">{election.name}: {problem}</p>))}
     </Card>
   );
 }
@@ -33,20 +33,6 @@ function Zones() {
         zone.members, zone.failed, zone.rtt_us !== null && roundTrip(zone.rtt_us),
       ]} />
       {zones.map((zone) => zone.fault_line && <p class="note warn">{zone.fault_line}</p>)}
-    </Card>
-  );
-}
-
-function Identities() {
-  const all = useAnswer<IdentityList>("/v1/identity", { on: [changed.members], everyMs: 10_000 }).data;
-  if (!all?.members.length) return null;
-  return (
-    <Card title="Identities" command={["identity", "list"]}>
-      {all.warnings.map((warning) => <p class="note warn">{warning}</p>)}
-      <Table heads={["member", "state", "role", "may write", "key"]} items={all.members} cells={(one) => [
-        one.name, one.revoked ? <Marked as="failed">revoked</Marked> : <Marked as="good">{one.admitter ? "admitter" : "valid"}</Marked>,
-        one.role, one.write.join(", "), one.key,
-      ]} />
     </Card>
   );
 }
@@ -68,4 +54,4 @@ function Ring() {
   );
 }
 
-export const RolesView = () => <div class="pair even"><div><Leaders /><Zones /><Identities /></div><Ring /></div>;
+export const RolesView = () => <div class="pair even"><div><Leaders /><Zones /></div><Ring /></div>;

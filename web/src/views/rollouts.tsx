@@ -1,15 +1,15 @@
 // How far the versions are that members apply in stages, and how the earlier ones have ended.
 import type { Rollout, RolloutList } from "../agent/api";
 import { useAnswer } from "../agent/use_answer";
-import { Card, Marked, MemberLink, Table } from "../parts/basics";
+import { Card, Empty, Loaded, Marked, MemberLink, Table } from "../parts/basics";
 
 const TONES = new Map([["halted", "failed"], ["failed", "failed"], ["blocked", "suspect"], ["down", "suspect"], ["done", "good"], ["passed", "good"]]);
 
 const State = ({ state }: { state: string }) => <Marked as={TONES.get(state) ?? "left"}>{state}</Marked>;
 
-function OneRollout({ rollout }: { rollout: Rollout }) {
-  const notable = rollout.members.filter((one) => one.note || !["waiting", "passed"].includes(one.state));
-  const have = rollout.members.filter((one) => one.version === rollout.version).length;
+function RolloutCard({ rollout }: { rollout: Rollout }) {
+  const notable = rollout.members.filter((member) => member.note || !["waiting", "passed"].includes(member.state));
+  const have = rollout.members.filter((member) => member.version === rollout.version).length;
   return (
     <Card title={`Rollout of ${rollout.prefix}`} command={["rollout", "status", rollout.prefix]}>
       <p class={["halted", "blocked"].includes(rollout.state) ? "note warn" : "note"}>
@@ -17,8 +17,8 @@ function OneRollout({ rollout }: { rollout: Rollout }) {
       </p>
       {rollout.other_stages.length > 0 && <p class="note warn">These ask for other stages: {rollout.other_stages.join(", ")}</p>}
       {notable.length > 0 && (
-        <Table heads={["member", "stage", "state", "note"]} items={notable} cells={(one) => [
-          <MemberLink name={one.name} />, one.stage || "", <State state={one.state} />, one.note,
+        <Table heads={["member", "stage", "state", "note"]} items={notable} cells={(member) => [
+          <MemberLink name={member.name} />, member.stage || "", <State state={member.state} />, member.note,
         ]} />
       )}
       {rollout.history.length > 0 && (
@@ -33,7 +33,16 @@ function OneRollout({ rollout }: { rollout: Rollout }) {
   );
 }
 
-export function Rollouts() {
-  const rollouts = useAnswer<RolloutList>("/v1/rollouts", { everyMs: 3000 }).data?.rollouts ?? [];
-  return <>{rollouts.map((rollout) => <OneRollout key={rollout.prefix} rollout={rollout} />)}</>;
+export function RolloutsView() {
+  const answer = useAnswer<RolloutList>("/v1/rollouts", { everyMs: 3000 });
+  return (
+    <Loaded answer={answer}>{({ rollouts }) => rollouts.length === 0 ? (
+      <Card title="Rollouts" command={["rollout", "status"]}>
+        <Empty>
+          There are no rollouts. Members that run <code>hearsay kv sync DIR --prefix web/ --stages 1,50%</code> apply
+          each change in stages, and roll it back if it fails.
+        </Empty>
+      </Card>
+    ) : rollouts.map((rollout) => <RolloutCard key={rollout.prefix} rollout={rollout} />)}</Loaded>
+  );
 }

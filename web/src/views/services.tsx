@@ -9,7 +9,7 @@ import { operand } from "../words";
 
 const WORST_FIRST = ["critical", "warning", "passing"];
 
-function troubleOf(instance: Instance): string {
+function problemOf(instance: Instance): string {
   const checks = instance.checks.filter((check) => check.health !== "passing").map((check) => check.name);
   return [...(instance.member_health === "passing" ? [] : ["its member"]), ...checks].join(", ");
 }
@@ -24,7 +24,7 @@ function Instances({ service }: { service: string }) {
           cells={(instance) => [
             <MemberLink name={instance.member} row />,
             <Marked as={instance.health} />,
-            troubleOf(instance) && <a href={href({ member: instance.member })}>{troubleOf(instance)}</a>,
+            problemOf(instance) && <a href={href({ member: instance.member })}>{problemOf(instance)}</a>,
             instance.port ? `${instance.address.includes(":") ? `[${instance.address}]` : instance.address}:${instance.port}` : instance.address,
           ]} />
       )}</Loaded>
@@ -36,7 +36,7 @@ export function ServicesView() {
   const answer = useAnswer<ServiceList>("/v1/services", { on: [changed.service, changed.members] });
   const search = chosen("search").toLowerCase();
   const found = (answer.data?.services ?? [])
-    .filter((one) => [one.service, ...one.tags].some((text) => text.toLowerCase().includes(search)))
+    .filter((entry) => [entry.service, ...entry.tags].some((text) => text.toLowerCase().includes(search)))
     .sort((a, b) => Number(b.critical > 0) - Number(a.critical > 0));
   const service = chosen("service") || found[0]?.service;
   return (
@@ -44,10 +44,10 @@ export function ServicesView() {
       <Card title="Services" command={["services"]}>
         <div class="controls"><Search label="Search name, tag" /></div>
         <Loaded answer={answer}>{() => found.length === 0 ? <Empty>There are none. <code>hearsay service register</code> adds one.</Empty> : (
-          <Table heads={["service", "passing", "health"]} items={found} cells={(one) => [
-            <a class="name" href={href({ service: one.service })} aria-current={one.service === service} data-row>{one.service}</a>,
-            `${one.passing} of ${one.passing + one.warning + one.critical}`,
-            <Bar shares={[["passing", one.passing], ["warning", one.warning], ["critical", one.critical]]} />,
+          <Table heads={["service", "passing", "health"]} items={found} cells={(entry) => [
+            <a class="name" href={href({ service: entry.service })} aria-current={entry.service === service} data-row>{entry.service}</a>,
+            `${entry.passing} of ${entry.passing + entry.warning + entry.critical}`,
+            <Bar shares={[["passing", entry.passing], ["warning", entry.warning], ["critical", entry.critical]]} />,
           ]} />
         )}</Loaded>
       </Card>

@@ -33,11 +33,11 @@ function Offers({ title, of, names }: { title: string; of: string; names: string
 }
 
 function paintAt(holder: Holder | undefined, ms: number): Paint {
-  if (holder?.answer === "lacks") return { tone: "suspect", label: "lacks it", troubled: true };
-  if (holder?.answer === "silent") return { tone: "unknown", label: "did not answer", troubled: true };
-  if (holder?.answer !== "has") return { tone: "unknown", label: "cannot say", troubled: false };
-  if (typeof holder.after_ms !== "number") return { tone: "news", label: "has it", troubled: false };
-  return holder.after_ms <= ms ? { tone: "news", label: `after ${count(holder.after_ms)} ms`, troubled: false } : { tone: "unknown", label: "not yet", troubled: false };
+  if (holder?.answer === "lacks") return { tone: "suspect", label: "lacks it", hasProblem: true };
+  if (holder?.answer === "silent") return { tone: "unknown", label: "did not answer", hasProblem: true };
+  if (holder?.answer !== "has") return { tone: "unknown", label: "cannot say", hasProblem: false };
+  if (typeof holder.after_ms !== "number") return { tone: "news", label: "has it", hasProblem: false };
+  return holder.after_ms <= ms ? { tone: "news", label: `after ${count(holder.after_ms)} ms`, hasProblem: false } : { tone: "unknown", label: "not yet", hasProblem: false };
 }
 
 function Progress({ spread }: { spread: Spread }) {

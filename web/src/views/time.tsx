@@ -74,11 +74,11 @@ function Charts() {
 
   const series = useMemo(allSeries, [members.value, notices.value, samples.value, completeSince.value]).map(({ label, tone, points, text }) => {
     const inView = points.filter((_, i) => (points[i + 1]?.at ?? Infinity) > begin);
-    const top = inView.reduce((most, one) => Math.max(most, one.value), 1);
-    const atCursor = inView.filter((one) => one.at <= cursor).at(-1);
+    const top = inView.reduce((most, point) => Math.max(most, point.value), 1);
+    const atCursor = inView.filter((point) => point.at <= cursor).at(-1);
     return (
       <Lane label={label} value={atCursor ? text(atCursor.value) : ""}>
-        <Steps points={inView.map((one) => [Math.max(0, x(one.at)), HEIGHT - 1 - ((HEIGHT - 4) * one.value) / top])} end={x(end)} floor={HEIGHT} tone={tone} />
+        <Steps points={inView.map((point) => [Math.max(0, x(point.at)), HEIGHT - 1 - ((HEIGHT - 4) * point.value) / top])} end={x(end)} floor={HEIGHT} tone={tone} />
         {line}
       </Lane>
     );
