@@ -231,6 +231,13 @@ def test_silence_counts_from_the_last_ping_but_not_while_the_program_stood_still
         assert witnesses.last_heard(views, 5000) == expected
 
 
+def test_a_program_is_blind_when_no_server_has_answered_for_some_seconds():
+    witnesses = Witnesses(0)
+    witnesses.observe({"b": replica("b", 10, seen=2)}, 2)
+    witnesses.observe({}, 4)
+    assert not witnesses.is_blind(7) and witnesses.is_blind(9)
+
+
 @pytest.mark.parametrize("quorum, works, is_overdue, verdict", [
     (None, [], False, Verdict.OPEN), (None, [], True, Verdict.FAILED), (None, [True, False], False, Verdict.FAILED),
     (None, [True], False, Verdict.OPEN), (None, [True], True, Verdict.WORKS), (3, [False], True, Verdict.OPEN),

@@ -20,7 +20,6 @@ from hearsay_failover.messages import log
 from hearsay_failover.servers.errors import advice_for, is_wrong_password, symptom_of
 from hearsay_failover.servers.server import Server
 
-BLIND_SECONDS = 6  # by then, programs that reach no server have stopped naming the primary
 SETTLE_SECONDS = 1  # a coordinator stays for this time after a promotion, and pauses for it after one has failed
 CATCH_UP_SECONDS = 1  # for a replica in a planned switch
 SWITCH_PAUSE_SECONDS = 10  # after a planned switch for which no replica has caught up
@@ -36,14 +35,11 @@ class Coordinator:
         self.group, self.servers, self.progress = view.group, view.servers, view.progress
         self.announcer, self.detector = Announcer(view, term), Detector(view, term)
         self.upkeep = Upkeep(view, self.announcer)
-        self.reached = time.monotonic()  # when any server last answered
         self.switch_failed = NEVER
 
     def round(self) -> None:
         views, announcer = self.view.views, self.announcer
         self.detector.observe()
-        if views:
-            self.reached = time.monotonic()
         step = next_step(self.group, Situation(views, self.progress.record, self.term, announcer.next_epoch,
                                                self.view.epoch, self.progress.mark, announcer.primary))
         match step.action:
@@ -203,7 +199,7 @@ class Coordinator:
         elif views:
             announcer.tell(f"no primary: {reason}, and {describe_block(self.group, blocked, views)}{outages}. "
                            + describe_way_out(self.group, blocked, views, announcer.next_epoch, is_named))
-        elif is_named and time.monotonic() > self.reached + BLIND_SECONDS:
+        elif is_named and self.detector.witnesses.is_blind(time.monotonic()):
             announcer.give_up(f"it reaches no server, but another program names a primary{outages}")
         else:
             announcer.tell(f"no primary: {reason}{outages}")

@@ -7,6 +7,7 @@ from hearsay_failover.settings import Group
 
 WITNESS_SECONDS = 1.4  # a primary pings its replicas every second, which moves their offsets
 STALL_SECONDS = 3  # longer than a round in which servers do not answer
+BLIND_SECONDS = 6  # by then, programs that reach no server have stopped naming the primary
 
 
 class Symptom(Enum):
@@ -92,12 +93,13 @@ def works_out_of_reach(group: Group, primary: Address, views: Views, was_reached
 
 
 class Witnesses:
-    """Remembers when each replica last got something from the primary."""
+    """Remembers when servers last answered, and when each replica last got something from the primary."""
 
     def __init__(self, now: float):
         self.moved: dict[str, tuple[int, float]] = {}  # each server's offset, and since when it has it
         self.observed = now
         self.awake_since = now  # silence before that is no evidence
+        self.answered = now  # when any server last did
 
     def saw_offset(self, name: str, offset: int, time: float) -> None:
         if name not in self.moved or self.moved[name][0] != offset:
@@ -108,9 +110,14 @@ class Witnesses:
         if now > self.observed + STALL_SECONDS:
             self.awake_since = now  # this program stood still, and perhaps the servers with it
         self.observed = now
+        if views:
+            self.answered = now
         for name, view in views.items():
             # Redis counts in whole seconds, so it has heard nothing for at least one less than it says.
             self.saw_offset(name, view.offset, view.seen - max((view.unheard_seconds or 0) - 1, 0))
+
+    def is_blind(self, now: float) -> bool:
+        return now > self.answered + BLIND_SECONDS
 
     def last_heard(self, views: Views, epoch: int) -> tuple[float, bool]:
         """When a replica last heard of the primary of this epoch, and whether one has not missed a ping yet."""
