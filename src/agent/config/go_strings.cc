@@ -62,7 +62,7 @@ std::string without_lone_surrogates(std::string json) {
   return json;
 }
 
-HclString read_hcl_string(std::string_view hcl) {
+HclString read_hcl_string(std::string_view hcl, HclDialect dialect) {
   std::string json = "\"";
   std::size_t braces = 0;  // within ${...}, a quote does not end the string
   HclString found;         // if the braces are never closed, the first quote ends it
@@ -70,7 +70,7 @@ HclString read_hcl_string(std::string_view hcl) {
     const char c = hcl[at];
     if (c == '"' && (braces == 0 || found.bytes == 0)) {
       found = {without_lone_surrogates(base::clean_text(json + '"')), at + 1};
-      if (braces == 0) break;
+      if (braces == 0 || dialect == HclDialect::release_0_4) break;
     }
     if (found.bytes > 0 && at > found.bytes + kLookAheadBytes) break;
     if (c == '{' && (braces > 0 || hcl[at - 1] == '$')) ++braces;

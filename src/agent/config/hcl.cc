@@ -21,7 +21,8 @@ constexpr std::size_t kHclWarningsMax = 100;
 
 class HclParser {
  public:
-  HclParser(std::string_view text, std::vector<std::string>* warnings) : text_(text), warnings_(warnings) {}
+  HclParser(std::string_view text, HclDialect dialect, std::vector<std::string>* warnings)
+      : text_(text), dialect_(dialect), warnings_(warnings) {}
 
   // At depth 0 it ends with the text, and otherwise with a brace.
   Result<json::value> read_body(std::size_t depth) {
@@ -106,7 +107,7 @@ class HclParser {
     if (key.empty()) return refuse(begin, "a name was expected", "write NAME = VALUE, or NAME { ... }");
     skip_blanks();
     // `a "b" { ... }` is short for `a { b { ... } }`.
-    if (is_at_label() && depth < disk::kJsonDepthMax) {
+    if (dialect_ == HclDialect::consul && is_at_label() && depth < disk::kJsonDepthMax) {
       json::value& outer = body[key];
       if (outer.is_null()) outer.emplace_object();
       if (outer.is_object()) return read_entry(depth + 1, outer.get_object());
@@ -186,7 +187,7 @@ class HclParser {
 
   Result<json::value> read_string() {
     const std::size_t begin = at_;
-    const HclString string = read_hcl_string(rest());
+    const HclString string = read_hcl_string(rest(), dialect_);
     if (string.bytes == 0) return refuse(begin, "this string is never closed", "add the missing \"");
     at_ += string.bytes;
     if (auto parsed = disk::parse_json(string.json)) return parsed;
@@ -219,6 +220,7 @@ class HclParser {
   }
 
   std::string_view text_;
+  HclDialect dialect_;
   std::vector<std::string>* warnings_;  // may be null
   std::size_t at_ = 0;
 };
@@ -228,7 +230,9 @@ class HclParser {
 Result<json::value> parse_hcl(std::string_view text, std::vector<std::string>* warnings) {
   if (disk::clean_text(text) != text || text.find('\0') != std::string_view::npos)
     return fail(Errc::invalid_argument, "the file is in another encoding, such as UTF-16", "save it as UTF-8");
-  return HclParser(text, warnings).read_body(0);
+  // A file that a release could read keeps its meaning.
+  const bool was_readable = HclParser(text, HclDialect::release_0_4, nullptr).read_body(0).has_value();
+  return HclParser(text, was_readable ? HclDialect::release_0_4 : HclDialect::consul, warnings).read_body(0);
 }
 
 }  // namespace hearsay::agent

@@ -50,6 +50,13 @@ TEST(Hcl, strings_have_the_escapes_of_go) {
   for (const auto& [hcl, json] : cases) EXPECT_EQ(hcl_as_json("a = \"" + hcl + "\""), "{\"a\":\"" + json + "\"}");
 }
 
+TEST(Hcl, a_file_that_release_0_4_could_read_keeps_its_meaning) {
+  EXPECT_EQ(hcl_as_json(R"(a = ["${", "}"])"), R"({"a":["${","}"]})");
+  EXPECT_EQ(hcl_as_json(R"(a { b = "${" } c = "d")"), R"({"a":{"b":"${"},"c":"d"})");
+  // The rest of this string must not become the labels of a block.
+  EXPECT_EQ(hcl_as_json(R"(a = "${x "y"}" b {})"), R"({"a":"${x \"y\"}","b":{}})");
+}
+
 TEST(Hcl, an_error_names_its_line) {
   const std::pair<std::string, const char*> cases[] = {{"b {\n\n", "block is never closed"},
                                                        {"b = \"x\n\"", "string is never closed"},
