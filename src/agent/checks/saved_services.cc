@@ -9,9 +9,9 @@
 #include <boost/json/value.hpp>
 #include <cerrno>
 #include <chrono>
+#include <cstdint>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
 #include <system_error>
 
 #include "agent/checks/object_reader.h"
@@ -204,17 +204,7 @@ void put_newer_checks_back(boost::json::object& all) {
 }
 
 // The whole file: with many services it is longer than those that people write.
-Result<std::string> read_saved(const std::string& path) {
-  auto text = disk::read_file(path);
-  if (text || text.error().code != Errc::too_large) return text;
-  std::ifstream file(path, std::ios::binary);
-  std::string all;
-  std::string part(disk::kReadBytesMax, '\0');
-  while (file.read(part.data(), static_cast<std::streamsize>(part.size())) || file.gcount() > 0)
-    all.append(part, 0, static_cast<std::size_t>(file.gcount()));
-  if (!file.eof()) return fail(Errc::io, "cannot read all of " + path, "look at the kernel's log for the disk");
-  return all;
-}
+Result<std::string> read_saved(const std::string& path) { return disk::read_file(path, SIZE_MAX); }
 
 std::string cure_for_unreadable(const std::string& path, const Error& error) {
   if (::access(path.c_str(), R_OK) == 0 || errno != EACCES) return error.cure;

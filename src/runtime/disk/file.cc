@@ -56,18 +56,18 @@ Failure<Error> not_a_file(const std::string& path) {
   return fail(Errc::io, "cannot read " + path + ": it is not a file", "check the path");
 }
 
-Result<std::string> read_open_file(int fd, const std::string& path) {
-  std::string text(kReadBytesMax + 1, '\0');
-  std::size_t size = 0;
-  while (size < text.size()) {
-    const ssize_t count = ::read(fd, text.data() + size, text.size() - size);
-    if (count == 0) break;
-    if (count < 0 && errno != EINTR) return not_a_file(path);
-    if (count > 0) size += static_cast<std::size_t>(count);
+Result<std::string> read_open_file(int fd, const std::string& path, std::size_t bytes_max) {
+  std::string text;
+  std::string part(std::size_t{64} << 10, '\0');
+  while (text.size() <= bytes_max) {
+    const ssize_t count = ::read(fd, part.data(), part.size());
+    if (count == 0) return text;
+    if (count < 0 && errno == EISDIR) return not_a_file(path);
+    if (count < 0 && errno != EINTR) return io_error("cannot read " + path, errno, "file");
+    if (count > 0) text.append(part, 0, static_cast<std::size_t>(count));
   }
-  if (size > kReadBytesMax) return fail(Errc::too_large, path + " is over 1 MiB", "is it the right file?");
-  text.resize(size);
-  return text;
+  return fail(Errc::too_large, path + " is over " + std::to_string(bytes_max >> 20) + " MiB",
+              "is it the right file?");
 }
 
 Result<std::string> without_byte_order_mark(Result<std::string> text) {
@@ -103,10 +103,10 @@ bool write_all(int fd, std::string_view bytes) {
   return true;
 }
 
-Result<std::string> read_file(const std::string& path) {
+Result<std::string> read_file(const std::string& path, std::size_t bytes_max) {
   const net::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.get() < 0) return cannot_open(path, errno);
-  return read_open_file(file.get(), path);
+  return read_open_file(file.get(), path, bytes_max);
 }
 
 Result<std::string> read_text_file(const std::string& path) { return without_byte_order_mark(read_file(path)); }
@@ -122,7 +122,7 @@ Result<std::string> read_trusted_file(const std::string& path) {
     return fail(Errc::refused, "another user may change " + path + ", and so run commands as this one",
                 "make it yours with `chown` and `chmod o-w`");
   }
-  return without_byte_order_mark(read_open_file(file.get(), path));
+  return without_byte_order_mark(read_open_file(file.get(), path, kReadBytesMax));
 }
 
 Result<void> replace_file_in(int directory, const std::string& path, std::string_view bytes,

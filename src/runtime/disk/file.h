@@ -15,7 +15,7 @@ Failure<Error> io_error(const std::string& what, int error, std::string_view els
 // Reads a file that people wrote, such as a configuration or a list of keys. Errors: io, too_large, with the file's
 // name and the system's reason.
 inline constexpr std::size_t kReadBytesMax = std::size_t{1} << 20;
-Result<std::string> read_file(const std::string& path);
+Result<std::string> read_file(const std::string& path, std::size_t bytes_max = kReadBytesMax);
 // The same for text. Drops the byte order mark that some editors put before UTF-8.
 Result<std::string> read_text_file(const std::string& path);
 // The same for text with commands to run. Errors: also refused, if it belongs neither to this user nor to root, or
