@@ -194,11 +194,25 @@ def test_mistakes_that_consul_tolerates_do_not_stop_the_agent(cluster):
         assert reason in checks[check]["Output"]
     assert [checks[check]["ServiceID"] for check in ("shared:a", "shared")] == ["a", "b"]
     file = cluster.directory / "n1.hcl"
-    file.write_text('service { name = "db" check { tcp = "localhost" } }')
-    assert "with its port" in agent.ask("service", "register", "--file", str(file), check=False).stderr
     file.write_text(text.replace("70000", "7000").replace('tcp = "localhost"', f'tcp = "{agent.api_ip}:{CONSUL_PORT}"'))
     agent.api("POST", "/v1/reload")
     all_find([agent], {"twice", "long", "odd", "port", "tcp"})
+
+
+def test_the_command_registers_a_large_file_with_mistakes_that_consul_tolerates(cluster):
+    agent, file = cluster.hearsay("n1").start(), cluster.directory / "web.hcl"
+    wrong = "# a comment\n" * 200_000 + """services = [
+        { name = "web" id = "good" }, { name = "web" id = "tcp" check { tcp = "localhost" } },
+        { name = "web" id = "port" port = 70000 }, { name = "web" id = "address" address = "http://a" }]"""
+    right = wrong.replace("70000", "7000").replace("http://", "").replace("localhost", agent.http)
+    for _ in range(2):
+        file.write_text(wrong)
+        assert agent.ask("service", "register", "--file", str(file)).stderr.count("is always critical") == 3
+        all_find([agent], {"good"})
+        assert '"tcp" is not a host' in agent.ask("service", "list").stdout
+        file.write_text(right)
+        agent.ask("service", "register", "--file", str(file))
+        all_find([agent], {"good", "tcp", "port", "address"})
 
 
 def test_a_port_may_have_a_name(cluster):

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json/value.hpp>
 #include <filesystem>
+#include <list>
 #include <map>
 #include <set>
 #include <utility>
@@ -20,6 +21,9 @@ namespace hearsay::agent {
 namespace {
 
 namespace json = boost::json;
+
+// Enough for all services and checks that an agent can have, even with generous indentation.
+constexpr std::size_t kServiceFileBytesMax = std::size_t{32} << 20;
 
 Result<json::value> parse_json_or_hcl(std::string_view text, std::vector<std::string>& warnings) {
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
@@ -72,7 +76,7 @@ class ServiceFileReader {
   }
 
   // After all files, because a check may come before its service.
-  Result<ServiceFiles> finish(ChecksOfOthers others) {
+  ServiceFiles finish() {
     resolve_repeated_ids();
     for (SeparateCheck& separate : separate_checks_) {
       if (separate.service.empty()) {
@@ -84,11 +88,6 @@ class ServiceFileReader {
         found_.services[service->second].checks.push_back(std::move(separate.check));
         continue;
       }
-      const std::string cause = separate.place + "the check \"" + separate.check.id + "\" names the service \"" +
-                                separate.service + "\", which these files do not define";
-      if (others == ChecksOfOthers::refuse)
-        return fail(Errc::invalid_argument, cause, "give the directory that has both");
-      found_.warnings.push_back(cause + "; it runs only while that service is registered");
       found_.checks_of_others.emplace_back(std::move(separate.service), std::move(separate.check));
     }
     return std::move(found_);
@@ -97,7 +96,6 @@ class ServiceFileReader {
  private:
   // A check beside the services, which names its own with "service_id", or else is about the whole machine.
   struct SeparateCheck {
-    std::string place;
     std::string service;
     CheckDefinition check;
   };
@@ -143,13 +141,12 @@ class ServiceFileReader {
     const auto& [service, check] = *read;
     warn_of("check \"" + check.id + "\"", skipped);
     warn_if_unusable(check);
-    const auto is_replaced = [&](const SeparateCheck& earlier) { return earlier.check.id == read->second.id; };
     if (!check_owners_.insert_or_assign(check.id, service).second) {
-      std::erase_if(separate_checks_, is_replaced);
+      separate_checks_.erase(separate_by_id_.at(check.id));
       found_.warnings.push_back(place_ + "two checks have the id \"" + check.id +
                                 "\"; as in Consul, the last one counts");
     }
-    separate_checks_.push_back({place_, service, check});
+    separate_by_id_[check.id] = separate_checks_.insert(separate_checks_.end(), SeparateCheck{service, check});
     return {};
   }
 
@@ -217,7 +214,8 @@ class ServiceFileReader {
   std::string place_;  // begins each message
   ServiceFiles found_;
   std::map<std::string, std::size_t> places_;  // in found_.services, by id
-  std::vector<SeparateCheck> separate_checks_;
+  std::list<SeparateCheck> separate_checks_;
+  std::map<std::string, std::list<SeparateCheck>::iterator> separate_by_id_;
   std::map<std::string, std::string> check_owners_;  // the id of the instance, by that of the check
 };
 
@@ -240,21 +238,21 @@ Result<std::set<std::string>> service_files_in(const std::string& directory) {
 Result<ServiceFiles> parse_service_file(std::string_view text) {
   ServiceFileReader reader;
   if (const auto read = reader.read(text, "", false); !read) return Failure(read.error());
-  return reader.finish(ChecksOfOthers::refuse);
+  return reader.finish();
 }
 
-Result<ServiceFiles> read_service_files(const std::string& path, ChecksOfOthers others) {
+Result<ServiceFiles> read_service_files(const std::string& path) {
   std::error_code unreadable;  // reading it says why
   const bool is_directory = std::filesystem::is_directory(path, unreadable);
   const auto files = is_directory ? service_files_in(path) : std::set{path};
   if (!files) return Failure(files.error());
   ServiceFileReader reader;
   for (const std::string& file : *files) {
-    const auto text = disk::read_file(file);
+    const auto text = disk::read_file(file, kServiceFileBytesMax);
     if (!text) return Failure(text.error());
     if (const auto read = reader.read(*text, file, is_directory); !read) return Failure(read.error());
   }
-  return reader.finish(others);
+  return reader.finish();
 }
 
 }  // namespace hearsay::agent

@@ -1,7 +1,6 @@
 // Reads service definitions as they are written for Consul, in JSON or HCL.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,12 +17,9 @@ struct ServiceFiles {
   std::vector<std::string> warnings;           // about parts that have no effect
 };
 
-// Only the agent can keep such a check until its service is registered.
-enum class ChecksOfOthers : std::uint8_t { refuse, keep };
-
 // The text is {"Name": ...}, or has "service" or "services". Errors: invalid_argument.
 Result<ServiceFiles> parse_service_file(std::string_view text);
 // A file, or all *.json and *.hcl files of a directory in the order of their names. Errors: also io, too_large.
-Result<ServiceFiles> read_service_files(const std::string& path, ChecksOfOthers others = ChecksOfOthers::refuse);
+Result<ServiceFiles> read_service_files(const std::string& path);
 
 }  // namespace hearsay::agent

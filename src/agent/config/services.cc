@@ -71,9 +71,13 @@ std::string show_services(const std::vector<ServiceDefinition>& services) {
 
 void load_service_files(Loaded& loaded) {
   AgentConfig& config = loaded.config;
-  auto files = read_service_files(config.service_files, ChecksOfOthers::keep);
+  auto files = read_service_files(config.service_files);
   if (!files) return loaded.refuse("service_files", files.error().cause, files.error().cure);
   loaded.warnings.insert(loaded.warnings.end(), files->warnings.begin(), files->warnings.end());
+  for (const auto& [service, check] : files->checks_of_others)
+    loaded.warnings.push_back(config.service_files + ": the check \"" + check.id + "\" names the service \"" +
+                              service +
+                              "\", which these files do not define; it runs only while that service is registered");
   if (files->services.empty() && files->member_checks.empty() && files->checks_of_others.empty())
     loaded.warnings.push_back("no *.json or *.hcl in " + config.service_files + " defines a service");
   std::set<std::string_view> configured;

@@ -83,9 +83,13 @@ TEST(ServiceBody, mistakes_in_a_file_are_refused_and_keys_of_consul_are_ignored)
 TEST(ServiceBody, a_check_is_not_lost_because_it_stands_beside_its_service) {
   EXPECT_THAT(in_file(R"({"service":{"name":"web"},"check":{"tcp":"127.0.0.1:80","service_id":"web","id":"c"}})"),
               HasSubstr(R"("checks":[{"id":"c","tcp":"127.0.0.1:80")"));
-  EXPECT_THAT(in_file(R"({"service":{"name":"web"},"check":{"id":"c","ttl":"1s","service_id":"db"}})"),
-              HasSubstr("do not define"));
-  EXPECT_THAT(in_file(R"({"service":{"name":"web"},"check":{"id":"c","ttl":"1s"}})"), HasSubstr("whole machine"));
+}
+
+TEST(ServiceBody, a_check_without_its_service_is_skipped_with_a_warning) {
+  const auto read = read_service_file(
+      R"({"service":{"name":"web"},"checks":[{"id":"a","ttl":"1s"},{"id":"b","ttl":"1s","service_id":"db"}]})");
+  EXPECT_THAT(read.value().warnings, testing::ElementsAre(HasSubstr("whole machine"), HasSubstr("do not define")));
+  EXPECT_THAT(in_file(R"({"check":{"id":"c","ttl":"1s"}})"), HasSubstr("whole machine"));
 }
 
 TEST(ServiceBody, short_times_of_a_file_are_raised_with_a_warning) {

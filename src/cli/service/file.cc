@@ -4,33 +4,66 @@
 
 #include "agent/checks/saved_services.h"
 #include "agent/config/service_files.h"
+#include "base/utf8.h"
 
 namespace hearsay::cli {
 namespace {
 
-Result<Registrations> as_registrations(const Result<agent::ServiceFiles>& files) {
-  if (!files) return Failure(files.error());
-  if (!files->member_checks.empty()) {
-    return fail(Errc::invalid_argument,
-                "the check \"" + files->member_checks.front().id +
-                    "\" has no \"service_id\", so it is one of the whole machine",
-                "let the agent read the file, with the setting service_files");
+constexpr std::size_t kReasonShownBytes = 512;
+constexpr const char* kUseServiceFiles = "let the agent read the file, with the setting service_files";
+
+// The API takes no unusable value. A ttl check that nobody reports to keeps the service critical in its place. Its
+// id is new, so that it does not inherit the health of the check that it replaces.
+agent::CheckDefinition make_failing_check(const std::string& id, const std::string& reason) {
+  agent::CheckDefinition check;
+  check.id = std::string(kUnusableCheckId) + id;
+  check.name = base::clean_text(reason.substr(0, kReasonShownBytes));
+  check.kind = agent::CheckDefinition::Kind::ttl;
+  check.ttl = std::chrono::seconds(1);
+  return check;
+}
+
+void replace_unusable_values(agent::ServiceDefinition& service, std::vector<std::string>& warnings) {
+  for (agent::CheckDefinition& check : service.checks) {
+    if (agent::is_placeholder(check)) check = make_failing_check(check.id, check.notes);
   }
+  // Reading the file has checked everything but the address.
+  if (const auto error = fault_of(service.instance)) {
+    warnings.push_back("the service \"" + service.instance.id + "\" is always critical: " + describe(*error));
+    service.instance.address.clear();
+    service.checks.push_back(make_failing_check("address:" + service.instance.id, describe(*error)));
+  }
+}
+
+// `consul services register` skips these, too.
+std::vector<std::string> describe_skipped_checks(const agent::ServiceFiles& files) {
+  std::vector<std::string> texts;
+  for (const agent::CheckDefinition& check : files.member_checks)
+    texts.push_back("the check \"" + check.id +
+                    "\" is not registered, because without \"service_id\" it is one of the whole machine");
+  for (const auto& [service, check] : files.checks_of_others)
+    texts.push_back("the check \"" + check.id +
+                    "\" is not registered, because these files do not define its service \"" + service + "\"");
+  return texts;
+}
+
+Result<Registrations> as_registrations(Result<agent::ServiceFiles> files) {
+  if (!files) return Failure(files.error());
   Registrations registrations{{}, files->warnings};
-  for (const agent::ServiceDefinition& service : files->services) {
+  for (const std::string& skipped : describe_skipped_checks(*files)) {
+    if (files->services.empty()) return fail(Errc::invalid_argument, skipped, kUseServiceFiles);
+    registrations.warnings.push_back(skipped + "; " + kUseServiceFiles);
+  }
+  for (agent::ServiceDefinition& service : files->services) {
     if (std::ranges::count(service.checks, agent::CheckDefinition::Kind::command, &agent::CheckDefinition::kind) !=
         0) {
       return fail(Errc::invalid_argument,
                   "service \"" + service.instance.id +
                       "\": commands come only from the configuration, so that nobody can run programs here over "
                       "the network",
-                  "let the agent read the file, with the setting service_files");
+                  kUseServiceFiles);
     }
-    for (const agent::CheckDefinition& check : service.checks) {
-      if (agent::is_placeholder(check))
-        return fail(Errc::invalid_argument, "service \"" + service.instance.id + "\": " + check.notes);
-    }
-    if (auto error = fault_of(service.instance)) return Failure(*std::move(error));
+    replace_unusable_values(service, registrations.warnings);
     registrations.bodies.push_back(agent::definition_view(service));
     registrations.bodies.back()["id"] = service.instance.id;
   }
