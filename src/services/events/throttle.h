@@ -23,6 +23,7 @@ class EventThrottle {
     count(context, bytes, context.after(kBacklogOfOthersMax));
     // As with kBacklogOfOthersMax, the events of others delay ours, but get none refused.
     count_for_old_zones(context, bytes, context.after(kOldBurst + kWaitMax / 2));
+    count_old_fetch(context, bytes, context.after(kOldBurst + kWaitMax / 2));
   }
 
   // Counts an event of this node, and says when to fire it. Nothing: it would wait for too long.
@@ -33,16 +34,20 @@ class EventThrottle {
     if (bytes > kSmallEventBytes) wait = std::max(wait, bytes_drained_at_ - context.after(kListLasts));
     const bool waits_for_old_zone = old_drained_at_ > context.after(kOldBurst) && has_old_zone(context);
     if (waits_for_old_zone) wait = std::max(wait, old_drained_at_ - context.after(kOldBurst));
+    if (is_fetched_by_old_zone(context, bytes))
+      wait = std::max(wait, old_fetches_drained_at_ - context.after(kOldBurst));
     if (wait > kWaitMax) return std::nullopt;
     count(context, bytes, kNever);
     // Without an old zone, the backlog stays just above a burst, so that one is noticed when it comes.
     count_for_old_zones(context, bytes, waits_for_old_zone ? kNever : context.after(kOldBurst + kSecond));
+    count_old_fetch(context, bytes, kNever);
     return context.after(wait);
   }
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(bytes_drained_at_, number_drained_at_, old_drained_at_, next_zone_search_, has_old_zone_);
+    archive(bytes_drained_at_, number_drained_at_, old_drained_at_, old_fetches_drained_at_, next_zone_search_,
+            has_old_zone_);
   }
 
  private:
@@ -63,12 +68,25 @@ class EventThrottle {
     }
     return has_old_zone_;
   }
-  // An event that is larger than a packet is fetched over TCP, so its size matters only up to that.
+  // The load on their gossip, which carries at most a packet of each event.
   void count_for_old_zones(const component::Context& context, std::size_t bytes, Time most) {
     const std::size_t room =
         std::max(std::min(bytes, context.rumors.message_bytes_max()) + kEventExtraBytes, kSmallEventBytes);
     extend(context, old_drained_at_,
            kOldListLasts * static_cast<Duration::rep>(room) / static_cast<Duration::rep>(kEventsBytesMax), most);
+  }
+
+  static bool is_offered(const component::Context& context, std::size_t bytes) {
+    return bytes + kEventExtraBytes > context.rumors.message_bytes_max();
+  }
+  bool is_fetched_by_old_zone(const component::Context& context, std::size_t bytes) {
+    return is_offered(context, bytes) && has_old_zone(context);
+  }
+  // An earlier release hands out only what is still in its list, and a few large events replace all of that.
+  void count_old_fetch(const component::Context& context, std::size_t bytes, Time most) {
+    if (!is_fetched_by_old_zone(context, bytes)) return;
+    const auto list_bytes = static_cast<Duration::rep>(list_bytes_max(context.config.events.bytes_max));
+    extend(context, old_fetches_drained_at_, kOldListLasts * static_cast<Duration::rep>(bytes) / list_bytes, most);
   }
 
   static void extend(const component::Context& context, Time& drained_at, Duration by, Time most) {
@@ -77,8 +95,7 @@ class EventThrottle {
   void count(const component::Context& context, std::size_t bytes, Time most) {
     const auto list_bytes = static_cast<Duration::rep>(list_bytes_max(context.config.events.bytes_max));
     // An earlier release notes only so many offers of a member, and does not pull the rest.
-    const bool is_offered = bytes + kEventExtraBytes > context.rumors.message_bytes_max();
-    if (is_offered && (!context.rumors.may_announce_events() || has_old_zone(context)))
+    if (is_offered(context, bytes) && (!context.rumors.may_announce_events() || has_old_zone(context)))
       bytes = std::max(bytes, static_cast<std::size_t>(list_bytes) / (kWantedOfOneMax - 1));
     extend(context, bytes_drained_at_, kListLasts * static_cast<Duration::rep>(bytes) / list_bytes, most);
     extend(context, number_drained_at_, kSecond / static_cast<Duration::rep>(kEventsASecond), most);
@@ -87,6 +104,7 @@ class EventThrottle {
   Time bytes_drained_at_{};
   Time number_drained_at_{};
   Time old_drained_at_{};
+  Time old_fetches_drained_at_{};
   Time next_zone_search_{};
   bool has_old_zone_ = false;
 };
