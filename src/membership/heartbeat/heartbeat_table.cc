@@ -96,6 +96,7 @@ void HeartbeatTable::beat(Context& context) {
   for (Newcomer& newcomer : newcomers_) ask_newcomer(context, newcomer);
   if (!waiting_.empty()) ask_waiting(context);
   forgotten_.drop_old(context);
+  expired_.drop_old(context);
   forget_silent(context);
 }
 
@@ -216,8 +217,9 @@ void HeartbeatTable::forget(Context& context, std::string_view name, Incarnation
 
 void HeartbeatTable::on_outcome(const Context& context, const component::Outcome& outcome) {
   const auto* forget = std::get_if<table::ForgetClaim>(&outcome.claim->body);
-  if (forget != nullptr && forget->prunes && outcome.accepted())
-    forgotten_.add(context, {forget->name, outcome.held, outcome.before == Status::left});
+  if (forget == nullptr || !outcome.accepted()) return;
+  (forget->prunes ? forgotten_ : expired_)
+      .add(context, {forget->name, outcome.held, outcome.before == Status::left});
 }
 
 void HeartbeatTable::submit_forget(Context& context, std::string_view name, Evidence::Source source) {
@@ -342,6 +344,10 @@ void HeartbeatTable::hear_of_unknown(Context& context, const Origin& origin, con
     wants_.push_back(entry.name);
     return;
   }
+  // The sender may only be late with its verdict, so the member itself must answer.
+  if (const auto last = expired_.life_of(entry.name);
+      last && entry.generation <= *last && entry.name != message.sender)
+    return check_newcomer(context, entry.name, Address::from_ip(entry.addr, entry.port));
   claim.trust = component::trust_in(context, origin);
   if (entry.name == message.sender && Address::from_ip(entry.addr, entry.port) == origin.from) {
     claim.evidence.source = Evidence::Source::first_hand;

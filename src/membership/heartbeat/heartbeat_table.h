@@ -169,7 +169,7 @@ class HeartbeatTable {
   template <class Archive>
   void fields(Archive& archive) {
     archive(rng_, heartbeat_, facts_, sequence_, meta_, beats_, reuse_, renewed_, doubted_, echoes_, waiting_,
-            newcomers_, forgotten_);
+            newcomers_, forgotten_, expired_);
   }
 
  private:
@@ -236,6 +236,7 @@ class HeartbeatTable {
   std::vector<Waiting> waiting_;  // to be asked for an echo; each member once
   std::vector<Newcomer> newcomers_;
   Forgotten forgotten_;
+  Forgotten expired_;  // only this node has forgotten them, after serf.forget_after; they are not gossiped
   std::vector<std::string_view> wants_;
   wire::Heartbeat message_;  // scratch
 };
