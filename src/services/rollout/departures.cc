@@ -21,21 +21,20 @@ constexpr Duration kLeaveUnnoticed = std::chrono::minutes(1);
 
 void Departures::on_left(Time now, const std::string& name) {
   former_->forget_if([&](const EphemeralParticipant& former) { return former.name == name; });
-  on_back(name);
-  if (left_.size() >= wire::RolloutDepartures::kMembersMax) left_.pop_front();
-  left_.emplace_back(name, now);
+  left_at_[name] = now;
+  if (left_at_.size() > wire::RolloutDepartures::kMembersMax)
+    left_at_.erase(std::ranges::min_element(left_at_, {}, [](const auto& entry) { return entry.second; }));
 }
 
 void Departures::on_back(std::string_view name) {
-  std::erase_if(left_, [&](const auto& entry) { return entry.first == name; });
+  if (const auto found = left_at_.find(name); found != left_at_.end()) left_at_.erase(found);
 }
 
 void Departures::on_request(Context& context, StreamId stream, const wire::RolloutDepartures& request) const {
-  const std::map<std::string_view, Time> left_at(left_.begin(), left_.end());
   wire::RolloutDepartures answer;
   for (const auto& member : request.members) {
-    const auto left = left_at.find(member.name);
-    if (left != left_at.end() && context.now.steady - left->second <= std::chrono::seconds(member.within_seconds))
+    const auto left = left_at_.find(member.name);
+    if (left != left_at_.end() && context.now.steady - left->second <= std::chrono::seconds(member.within_seconds))
       answer.members.push_back(member);
   }
   context.out.answer(stream, wire::OnStream{ByteView(wire::encoded(answer)).subspan(1)});

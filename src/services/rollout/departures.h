@@ -2,7 +2,6 @@
 // take that for a partition (former_participants.h). So every member remembers such leaves, and is asked for them.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <string>
 
@@ -29,7 +28,7 @@ class Departures {
 
  private:
   FormerParticipants* former_;
-  std::deque<std::pair<std::string, Time>> left_;  // the latest last
+  std::map<std::string, Time, std::less<>> left_at_;
   std::map<MemberId, Time> asked_at_;
   Time due_ = kNever;
 };
