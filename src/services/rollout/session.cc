@@ -317,8 +317,10 @@ void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
   if (verdict.course == Verdict::Course::take_now || (has_own_files && admits_first_syncs(in.facts)))
     return begin_without_turn(in, run);
   if (is_late && !is_behind(report_, in.facts)) {
-    // The next late members count those that have passed before them.
-    const bool is_awaited = report_.is_late && !report_.is_new && verdict.rollout.state != Rollout::State::done;
+    // The next late members count those that have passed before them. One that had its turn in the plan was not
+    // away with them, so it cannot stand for them.
+    const bool is_awaited =
+        report_.is_late && !report_.is_new && !had_planned_turn_ && verdict.rollout.state != Rollout::State::done;
     if (!is_awaited || report_.phase != Phase::passed) move(in, Event::withdrawal);
     return;
   }
@@ -342,6 +344,7 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
   move(in, Event::confirmed);
   CHECK(report_.phase == Phase::applying);
   report_.tried = run.version;
+  had_planned_turn_ = &run == &in.facts.present;
   was_healthy_ = step.unhealthy.empty();
   had_contact_ = !in.facts.is_cut_off;
 }
