@@ -239,4 +239,12 @@ TEST_F(RolloutJudge, a_plan_spreads_over_zones_and_leaves_out_those_that_were_do
   EXPECT_EQ(plan.absent, std::set<std::string>{"e"});
 }
 
+TEST_F(RolloutJudge, a_farewell_from_before_the_version_does_not_give_the_first_turn_away) {
+  set("a", Presence::departed, 2min);
+  facts.members.at("a").departed_for = 2min;
+  EXPECT_EQ(revise_plan(facts).order.front(), "a");
+  facts.members.at("a").departed_for = 30s;
+  EXPECT_EQ(revise_plan(facts).order.front(), "b");
+}
+
 }  // namespace hearsay::services::rollout::test

@@ -7,6 +7,9 @@
 namespace hearsay::services::rollout {
 namespace {
 
+// News of members and of keys that belongs to one moment may arrive this far apart.
+constexpr Duration kNewsMargin = std::chrono::seconds(2);
+
 class Revision {
  public:
   Revision(const Facts& facts, const Queue& queue) : facts_(facts), queue_(queue) {}
@@ -37,6 +40,7 @@ class Revision {
     const Phase phase = member.phase_in(trial_);
     const bool was_interrupted = member.report.trial == trial_ && member.report.interruptions > 0;
     if (member.presence == Presence::departed) {
+      if (may_have_returned(member) && place < queue_.open() && !cannot_have_begun(member, place)) return false;
       const bool is_unfinished = has_begun(phase) && phase != Phase::passed;
       if (is_unfinished && member.absent_for < kAbsentWait) return false;
       if ((is_unfinished && !member.is_barred) || was_interrupted) ++plan_.interrupted;
@@ -55,6 +59,15 @@ class Revision {
     return is_absent;
   }
 
+  // This node may have got the version late, after a partition.
+  Duration version_age() const { return std::max(facts_.version_age, facts_.written_ago); }
+
+  // The plan has only members that were up when the version came. So if a farewell is older than that, the plan's
+  // author may have seen a later run of the member.
+  bool may_have_returned(const Participant& member) const {
+    return !member.is_barred && !member.is_ephemeral && member.departed_for > version_age() + kNewsMargin;
+  }
+
   // A silent member may have applied the version on the other side of a partition, or have died of it.
   bool cannot_have_begun(const Participant& member, std::size_t place) const {
     if (facts_.present.orders.is_at_once) return true;  // no later stage needs protection
@@ -70,16 +83,13 @@ class Revision {
            member.absent_for >= kAbsentWait;
   }
 
-  // Those that have been there since before the version. A node that starts gets reports and keys at about the same
-  // time.
+  // Those that have been there since before the version.
   std::size_t count_witnesses() const {
-    constexpr Duration kMargin = std::chrono::seconds(2);
-    // This node may have got the version late, after a partition.
-    const Duration age = std::max(facts_.version_age, facts_.written_ago);
     const std::set<std::string_view> placed(plan_.order.begin(), plan_.order.end());
     return static_cast<std::size_t>(std::ranges::count_if(queue_.counted, [&](const std::string& name) {
       const Participant& member = facts_.member(name);
-      return member.is_up() && member.reporting_for > age + kMargin && was_in_first_edition(name, placed);
+      return member.is_up() && member.reporting_for > version_age() + kNewsMargin &&
+             was_in_first_edition(name, placed);
     }));
   }
 

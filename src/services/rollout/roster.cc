@@ -283,6 +283,8 @@ void Roster::observe(const Context& context, const std::string& prefix, const st
 
   // The time that a member was away does not count as time that it has let its turn wait.
   if (presence == Presence::up && !member.is_up() && member.report.phase == Phase::waiting) seen.phase_at = now;
+  if (member.presence != Presence::departed) seen.departed_at = now;
+  member.departed_for = now - seen.departed_at;
   member.presence = presence;
   if (member.is_up()) member.is_replaced = false;
   seen.absent_since = member.is_up() ? kNever : absent_since;
@@ -306,8 +308,11 @@ void Roster::note_restart_or_farewell(const Context& context, const Sighting& si
   const bool is_later_run = row.incarnation != seen.incarnation && has_begun(member.report.phase);
   const bool leaves =
       row.verdict == table::Verdict::left && member.is_known() && !member.is_silent() && !is_later_run;
-  seen.has_said_farewell =
-      leaves || members.has_said_farewell(sighting.id) || (seen.has_said_farewell && !sighting.is_there);
+  const bool says_farewell = leaves || members.has_said_farewell(sighting.id);
+  if (says_farewell) seen.farewell_in = row.incarnation;
+  // Reports of a later run may come through others while its zone is cut off from this node.
+  const bool has_reported_again = row.incarnation > seen.farewell_in && !seen.has_ended_in_order;
+  seen.has_said_farewell = says_farewell || (seen.has_said_farewell && !sighting.is_there && !has_reported_again);
   seen.has_ended_in_order = seen.has_ended_in_order || seen.has_said_farewell;
 }
 

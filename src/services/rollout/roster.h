@@ -32,7 +32,9 @@ class Roster {
     Time phase_at{};
     Time reporting_since{};
     Time absent_since = kNever;
-    std::uint32_t incarnation = 0;    // when it was last up
+    std::uint32_t incarnation = 0;  // when it was last up
+    Time departed_at{};
+    std::uint32_t farewell_in = 0;    // the incarnation of its last farewell
     bool has_said_farewell = false;   // and has not come back
     bool has_ended_in_order = false;  // since its last report
   };
