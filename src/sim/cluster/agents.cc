@@ -106,6 +106,14 @@ void Agents::replace_directory(Place place, bool by_backup) {
   for (const auto& feature : features_) feature->on_directory_replaced(place, by_backup);
 }
 
+void Agents::set_identity_back(Place place, const Bytes& early) {
+  Agent& agent = agents_[place];
+  const auto is_of_visitor = [](const KeptKv& entry) { return entry.key.starts_with(kVisitPrefix); };
+  const auto kept = agent.disk.directory.kv.all();
+  const bool needs_visitors = plan().limited_roles && kept && std::ranges::any_of(kept->entries, is_of_visitor);
+  agent.disk.directory.identity = needs_visitors ? agent.backup.identity : early;
+}
+
 void Agents::save(Place place, const SaveKeys& save) {
   Agent& agent = agents_[place];
   const auto store = [&agent, keys = save.keys] {

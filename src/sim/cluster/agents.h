@@ -20,6 +20,9 @@
 
 namespace hearsay::sim {
 
+// Of the keys that short-lived members write.
+inline constexpr const char* kVisitPrefix = "visits/";
+
 class Agents final : public SimulatedCluster::Driver {
  public:
   // `runs`: see FaultInjector::runs.
@@ -77,6 +80,9 @@ class Agents final : public SimulatedCluster::Driver {
   void back_up(Place place) { agents_[place].backup = agents_[place].disk.directory; }
   // REQUIRES: its process does not run.
   void replace_directory(Place place, bool by_backup);
+  // Gives a replaced directory an early identity file. But no real backup has a visitor's write together with a
+  // file from before that visitor's admission, so such a backup keeps its own.
+  void set_identity_back(Place place, const Bytes& early);
   bool act(const Fault& fault, const base::Rng& rng);
   void on_notice(Place place, const Notice& notice);
   void on_input(Place place);

@@ -44,7 +44,7 @@ class Restrictions final : public Feature {
   // The backup is from before all changes. What only this node knew is lost with its disk.
   void on_directory_replaced(Place place, bool) override {
     if (!has_begun_ || agents_.is_visitor(place)) return;
-    agents_.disk(place).directory.identity = backups_[place];
+    agents_.set_identity_back(place, backups_[place]);
     std::erase_if(restrictions_, [&](const Restriction& restriction) { return restriction.place == place; });
   }
 

@@ -102,7 +102,7 @@ class Theft final : public Feature {
   void on_directory_replaced(Place place, bool) override {
     if (agents_.is_visitor(place)) keys_since_wipe_[place].clear();
     if (!thief_ || agents_.is_visitor(place)) return;
-    agents_.disk(place).directory.identity = backups_[place];
+    agents_.set_identity_back(place, backups_[place]);
     saved_.erase(place);
   }
 

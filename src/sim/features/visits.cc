@@ -17,7 +17,6 @@ namespace {
 // Written once, and never changed.
 constexpr const char* kSettledKey = "settled";
 constexpr const char* kUnchangedKeys[] = {kSettledKey, kLargeKey};
-constexpr const char* kVisitPrefix = "visits/";
 // Members that are down must be forgotten within this time for a check to wait for it.
 constexpr Duration kForgettingAwaitedMax = std::chrono::minutes(2);
 

@@ -231,6 +231,11 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1677937, "a restarted member saw the others again before their reports, and finished a rollout alone"},
       {1800011, "a late farewell dropped a restarted member from the plan, and another took its turn too"},
       {1803997, "an ephemeral member's second run was forgotten under the prune of its first, and came back"},
+      {1812972, "with heartbeats, a member that was late with its verdict brought a forgotten one back"},
+      {1820114, "a simulated backup had the keys of one time, and the identities of another"},
+      {1821267, "a member that had its turn in the plan counted as the first stage of the late ones"},
+      {1826122, "a member's farewell still counted after reports of its next run, so it lost the first turn"},
+      {1826587, "the same, but only the plan showed that it had returned"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)
