@@ -11,6 +11,8 @@ FILES = {
     "names": 'services = [{ name = "a.b c/ü" check { ttl = "1h" } }, { name = "a-b" }, { name = "a.b" }]',
     "alias": 'service { name = "a" check { alias_node = "n1" } }',
     "repeated id": 'service { name = "a" checks = [{ id = "c" name = "x" ttl = "1h" }, { id = "c" name = "y" ttl = "1h" }, { ttl = "87600h" }] }',
+    "check and checks": 'service { name = "a" check { ttl = "1h" } checks = [{ ttl = "2h" status = "passing" }] }',
+    "service and services": 'service { name = "a" port = 1 } services = [{ name = "a" port = 2 }]',
     "two kinds": 'service { name = "a" check { args = ["true"] tcp = "127.0.0.1:1" interval = "1s" status = "warning" } }',
 }
 

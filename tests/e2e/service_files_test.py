@@ -200,7 +200,7 @@ def test_mistakes_that_consul_tolerates_do_not_stop_the_agent(cluster):
 
 
 def test_the_command_registers_a_large_file_with_mistakes_that_consul_tolerates(cluster):
-    agent, file = cluster.hearsay("n1").start(), cluster.directory / "web.hcl"
+    agent, file = cluster.hearsay("n1", "--data-dir", cluster.directory / "data").start(), cluster.directory / "web.hcl"
     wrong = "# a comment\n" * 200_000 + """services = [
         { name = "web" id = "good" }, { name = "web" id = "tcp" check { tcp = "localhost" } },
         { name = "web" id = "port" port = 70000 }, { name = "web" id = "address" address = "http://a" }]"""
@@ -208,11 +208,21 @@ def test_the_command_registers_a_large_file_with_mistakes_that_consul_tolerates(
     for _ in range(2):
         file.write_text(wrong)
         assert agent.ask("service", "register", "--file", str(file)).stderr.count("is always critical") == 3
+        agent.end(signal.SIGTERM)
+        agent.start()
+        assert agent.ask("service", "report", "_unusable:address:address", "passing", check=False).returncode == 1
         all_find([agent], {"good"})
         assert '"tcp" is not a host' in agent.ask("service", "list").stdout
         file.write_text(right)
         agent.ask("service", "register", "--file", str(file))
         all_find([agent], {"good", "tcp", "port", "address"})
+
+
+def test_checks_are_numbered_and_read_as_in_consul(cluster):
+    _, consul = reading(cluster, """service { name = "web" check { ttl = "1h" }
+        checks = [{ http = "http://:1/health" failures_before_critical = 9999 }] }""")
+    checks = consul.ask("GET", "/v1/agent/checks").body
+    assert [checks[f"service:web:{number}"]["Type"] for number in (1, 2)] == ["http", "ttl"]
 
 
 def test_a_port_may_have_a_name(cluster):

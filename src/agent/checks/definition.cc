@@ -204,6 +204,9 @@ void read_kind(ObjectReader& from, Source source, CheckForm& form) {
   }
   if (is_for_consul(source) && check.runs() && check.kind != CheckKind::http && !check.is_alias())
     check.target = with_numeric_port(check.target, check.kind == CheckKind::udp ? "udp" : "tcp");
+  // In Go, "http://:8080" is that port of this machine.
+  if (is_for_consul(source) && (check.target.starts_with("http://:") || check.target.starts_with("https://:")))
+    check.target.insert(check.target.find("//") + 2, "localhost");
   refuse_target(from, source, check);
 }
 
@@ -258,6 +261,10 @@ CheckDefinition read_fields(ObjectReader& from, Source source) {
   }
   skip_keys_of_other_kinds(from, source, check);
   if (const auto reason = from.take_unusable()) return make_unusable_check(check.id, check.name, *reason);
+  if (check.id.starts_with(kUnusableCheckId)) {
+    check.kind = CheckKind::none;
+    check.ttl = {};
+  }
   return check;
 }
 
@@ -527,6 +534,10 @@ boost::json::object definition_view(const CheckDefinition& check) {
   put("id", check.id, usual.id);
   put("name", check.name, usual.name);
   put("notes", check.notes, usual.notes);
+  if (check.id.starts_with(kUnusableCheckId)) {
+    view["ttl"] = "1s";
+    return view;
+  }
   put_duration("ttl", check.ttl);
   for (const auto& [kind, key] : kTargetKeys) {
     if (check.kind == kind && kind != CheckKind::command) view[key] = check.target;

@@ -19,6 +19,9 @@ namespace hearsay::agent {
 inline constexpr std::size_t kInstancesMax = 10'000;
 inline constexpr std::size_t kAllChecksMax = 40'000;
 inline constexpr std::size_t kCheckIdBytesMax = 2 * kInstanceIdBytesMax;
+// Begins the id of a check that stands for an unusable value in a registered file. It is always critical, and its
+// notes have the reason. It is sent and saved as a ttl check, which earlier releases show as critical, too.
+inline constexpr std::string_view kUnusableCheckId = "_unusable:";
 
 struct CheckDefinition {
   enum class Kind : std::uint8_t { none, ttl, http, tcp, command, grpc, alias, h2ping, udp, member_alias };

@@ -229,8 +229,8 @@ std::uint64_t ObjectReader::number(Names names, std::uint64_t otherwise, std::ui
   boost::system::error_code error;
   const auto number = value->to_number<std::uint64_t>(error);
   if (!error && number >= least && number <= most) return number;
-  const std::string cure =
-      "write a number from " + std::to_string(least) + " to " + std::to_string(most) + ", without quotes";
+  const std::string cure = "write a number from " + std::to_string(least) + " to " + std::to_string(most) +
+                           (value->is_number() ? "" : ", without quotes");
   if (error && value->is_double()) {
     refuse_value(key_in_quotes(*names.begin()) + " is not a whole number", cure);
   } else if (error && !value->is_int64()) {

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <list>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -61,8 +62,36 @@ json::array tables_in(const json::value& value) {
   return value.is_object() ? json::array(1, value) : json::array();
 }
 
+// Consul reads "services" before "service", and "checks" before "check", wherever they stand.
+void add_tables(json::array& to, bool is_plural, const json::value& value) {
+  const json::array tables = tables_in(value);
+  to.insert(is_plural ? to.begin() : to.end(), tables.begin(), tables.end());
+}
+
+// None: the service does not have both "check" and "checks".
+std::optional<json::object> with_checks_in_order_of_consul(const json::object& service) {
+  ObjectReader from(service, Source::consul_file);
+  if (!from.has("check") || !from.has("checks")) return std::nullopt;
+  json::object ordered;
+  json::array checks;
+  for (const auto& [key, value] : service) {
+    const std::string name = base::lower_case(key);
+    if (name != "check" && name != "checks") {
+      ordered[key] = value;
+    } else if (value.is_structured()) {
+      add_tables(checks, name == "checks", value);
+    } else {
+      return std::nullopt;  // reading it says what is wrong
+    }
+  }
+  ordered["checks"] = std::move(checks);
+  return ordered;
+}
+
 class ServiceFileReader {
  public:
+  explicit ServiceFileReader(FilesFor user) : user_(user) {}
+
   // `may_have_none`: it may be a file with other settings of Consul's agent.
   Result<void> read(std::string_view text, const std::string& path, bool may_have_none) {
     place_ = path.empty() ? "" : path + ": ";
@@ -111,9 +140,9 @@ class ServiceFileReader {
       const std::string name = base::lower_case(key);
       has_name = has_name || name == "name" || (name == "service" && value.is_string());
       if (name == "service" || name == "services") {
-        for (json::value& table : tables_in(value)) services.push_back(std::move(table));
+        add_tables(services, name == "services", value);
       } else if (name == "check" || name == "checks") {
-        for (json::value& table : tables_in(value)) checks.push_back(std::move(table));
+        add_tables(checks, name == "checks", value);
       } else {
         others.emplace_back(key);
       }
@@ -137,6 +166,14 @@ class ServiceFileReader {
       return fail(Errc::invalid_argument, "a check is not a table", "write its keys and values");
     SkippedKeys skipped;
     const auto read = read_check(definition.get_object(), Source::consul_file, &skipped);
+    // Consul's command does not look at separate checks, so none of them may keep a service from being registered.
+    if (user_ == FilesFor::command && (!read || read->second.kind == CheckDefinition::Kind::command)) {
+      found_.warnings.push_back(
+          place_ + "a check is not registered: " +
+          (read ? "\"" + read->second.id + "\" runs a program, which needs the setting service_files"
+                : describe(read.error())));
+      return {};
+    }
     if (!read) return Failure(read.error());
     const auto& [service, check] = *read;
     warn_of("check \"" + check.id + "\"", skipped);
@@ -193,8 +230,15 @@ class ServiceFileReader {
                   R"(write service { name = "web" ... })");
     }
     SkippedKeys skipped;
-    const auto service = read_service(definition.get_object(), Source::consul_file, &skipped);
+    // The order decides the ids of checks without one. The command keeps that of release 0.4.
+    const auto ordered = with_checks_in_order_of_consul(definition.get_object());
+    const bool follows_consul = ordered && user_ == FilesFor::agent;
+    const auto service =
+        read_service(follows_consul ? *ordered : definition.get_object(), Source::consul_file, &skipped);
     if (!service) return Failure(service.error());
+    if (ordered && !follows_consul)
+      skipped.push_back(
+          {"check", "is numbered before \"checks\" here, but after them in Consul; put all into \"checks\""});
     const std::string& id = service->instance.id;
     const auto [place, is_new] = places_.emplace(id, found_.services.size());
     ServiceDefinition& kept = is_new ? found_.services.emplace_back() : found_.services[place->second];
@@ -211,6 +255,7 @@ class ServiceFileReader {
     return {};
   }
 
+  FilesFor user_;
   std::string place_;  // begins each message
   ServiceFiles found_;
   std::map<std::string, std::size_t> places_;  // in found_.services, by id
@@ -236,17 +281,17 @@ Result<std::set<std::string>> service_files_in(const std::string& directory) {
 }  // namespace
 
 Result<ServiceFiles> parse_service_file(std::string_view text) {
-  ServiceFileReader reader;
+  ServiceFileReader reader(FilesFor::command);
   if (const auto read = reader.read(text, "", false); !read) return Failure(read.error());
   return reader.finish();
 }
 
-Result<ServiceFiles> read_service_files(const std::string& path) {
+Result<ServiceFiles> read_service_files(const std::string& path, FilesFor user) {
   std::error_code unreadable;  // reading it says why
   const bool is_directory = std::filesystem::is_directory(path, unreadable);
   const auto files = is_directory ? service_files_in(path) : std::set{path};
   if (!files) return Failure(files.error());
-  ServiceFileReader reader;
+  ServiceFileReader reader(user);
   for (const std::string& file : *files) {
     const auto text = disk::read_file(file, kServiceFileBytesMax);
     if (!text) return Failure(text.error());

@@ -71,7 +71,7 @@ std::string show_services(const std::vector<ServiceDefinition>& services) {
 
 void load_service_files(Loaded& loaded) {
   AgentConfig& config = loaded.config;
-  auto files = read_service_files(config.service_files);
+  auto files = read_service_files(config.service_files, FilesFor::agent);
   if (!files) return loaded.refuse("service_files", files.error().cause, files.error().cure);
   loaded.warnings.insert(loaded.warnings.end(), files->warnings.begin(), files->warnings.end());
   for (const auto& [service, check] : files->checks_of_others)

@@ -92,6 +92,13 @@ TEST(ServiceBody, a_check_without_its_service_is_skipped_with_a_warning) {
   EXPECT_THAT(in_file(R"({"check":{"id":"c","ttl":"1s"}})"), HasSubstr("whole machine"));
 }
 
+TEST(ServiceBody, what_differs_from_an_agent_that_reads_the_file_gets_a_warning) {
+  const auto read = read_service_file(R"(check { name = "c" service_id = "web" args = ["true"] }
+      service { name = "web" check { ttl = "1s" } checks = [{ ttl = "2s" }] })");
+  EXPECT_THAT(read.value().warnings, testing::ElementsAre(HasSubstr("runs a program"), HasSubstr("numbered")));
+  EXPECT_EQ(read->bodies.at(0).at("checks").at(0).at("ttl"), "1s");
+}
+
 TEST(ServiceBody, short_times_of_a_file_are_raised_with_a_warning) {
   const auto read = read_service_file(R"({"name":"web","check":{"tcp":"a:1","interval":"500ms","timeout":"0s"}})");
   ASSERT_TRUE(read);

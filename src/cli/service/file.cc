@@ -4,22 +4,17 @@
 
 #include "agent/checks/saved_services.h"
 #include "agent/config/service_files.h"
-#include "base/utf8.h"
 
 namespace hearsay::cli {
 namespace {
 
-constexpr std::size_t kReasonShownBytes = 512;
 constexpr const char* kUseServiceFiles = "let the agent read the file, with the setting service_files";
 
-// The API takes no unusable value. A ttl check that nobody reports to keeps the service critical in its place. Its
-// id is new, so that it does not inherit the health of the check that it replaces.
-agent::CheckDefinition make_failing_check(const std::string& id, const std::string& reason) {
+agent::CheckDefinition make_failing_check(const std::string& id, std::string reason) {
   agent::CheckDefinition check;
-  check.id = std::string(kUnusableCheckId) + id;
-  check.name = base::clean_text(reason.substr(0, kReasonShownBytes));
-  check.kind = agent::CheckDefinition::Kind::ttl;
-  check.ttl = std::chrono::seconds(1);
+  check.id = std::string(agent::kUnusableCheckId) + id;
+  check.name = "Definition";
+  check.notes = std::move(reason);
   return check;
 }
 
@@ -77,7 +72,7 @@ Result<Registrations> read_service_file(std::string_view text) {
 }
 
 Result<Registrations> read_service_path(const std::string& path) {
-  auto found = as_registrations(agent::read_service_files(path));
+  auto found = as_registrations(agent::read_service_files(path, agent::FilesFor::command));
   if (found && found->bodies.empty())
     return fail(Errc::invalid_argument, "no file in " + path + " defines a service",
                 "only *.json and *.hcl are read");

@@ -10,9 +10,6 @@
 
 namespace hearsay::cli {
 
-// Begins the id of a check that stands for an unusable value in a file. Its name is the reason.
-inline constexpr std::string_view kUnusableCheckId = "unusable:";
-
 struct Registrations {
   std::vector<boost::json::object> bodies;  // each has an "id"
   std::vector<std::string> warnings{};      // about parts that have no effect

@@ -74,7 +74,7 @@ void print_registered(const api::LocalInstance& instance, Terminal& terminal) {
   terminal.out(printable(instance.id) + " is registered, now " + terminal.paint(health_style(health), health) +
                "\n");
   for (const auto& check : instance.checks) {
-    if (check.kind == "ttl" && !check.id.starts_with(kUnusableCheckId))
+    if (check.kind == "ttl")
       terminal.out("report its health with: hearsay service report " + printable(check.id) + " passing\n");
     const bool is_probe = check.kind == "http" || check.kind == "tcp" || check.kind == "udp" ||
                           check.kind == "grpc" || check.kind == "h2ping";
@@ -102,7 +102,13 @@ int run_service_register(const ApiClient& client, const ServiceOptions& options,
   for (const std::string& warning : found->warnings) terminal.err("warning: " + printable(warning) + "\n");
   for (const json::object& body : found->bodies) {
     const auto answer = client.call(api::kRegisterInstance, {api::from_json<api::InstanceId>(body).id, {{body}}});
-    if (!answer) return report(terminal, command, answer.error());
+    if (!answer) {
+      Error error = answer.error();
+      if (found->bodies.size() > 1)
+        error.cause = "stopped at the service \"" + printable(api::from_json<api::InstanceId>(body).id) +
+                      "\": " + error.cause;
+      return report(terminal, command, error);
+    }
     if (options.json) {
       print_json(terminal, answer->json);
     } else {
@@ -200,8 +206,7 @@ int run_service_list(const ApiClient& client, const ServiceOptions& options, Ter
       row.push_back({printable(checks[i].id)});
       row.push_back({found, health_style(found)});
       const bool is_only_shown = checks[i].counts == false && found != "passing";
-      const std::string& output = checks[i].id.starts_with(kUnusableCheckId) ? checks[i].name : checks[i].output;
-      row.push_back({short_output(output) + (is_only_shown ? " (does not affect services)" : "")});
+      row.push_back({short_output(checks[i].output) + (is_only_shown ? " (does not affect services)" : "")});
       table.add(std::move(row));
     }
   };
