@@ -30,7 +30,6 @@ struct Participant {
   bool is_replaced = false;   // it is down, and a new member has come since
   bool is_barred = false;     // its role does not allow it to take part
   bool is_ephemeral = false;
-  Duration departed_for{};  // since this node has learned of that
 
   bool is_up() const { return presence == Presence::up; }
   bool may_be_up() const { return is_up() || presence == Presence::unsure; }

@@ -239,12 +239,13 @@ TEST_F(RolloutJudge, a_plan_spreads_over_zones_and_leaves_out_those_that_were_do
   EXPECT_EQ(plan.absent, std::set<std::string>{"e"});
 }
 
-TEST_F(RolloutJudge, a_farewell_from_before_the_version_does_not_give_the_first_turn_away) {
-  set("a", Presence::departed, 2min);
-  facts.members.at("a").departed_for = 2min;
-  EXPECT_EQ(revise_plan(facts).order.front(), "a");
-  facts.members.at("a").departed_for = 30s;
-  EXPECT_EQ(revise_plan(facts).order.front(), "b");
+TEST_F(RolloutJudge, a_plan_names_the_latest_start_of_the_members_that_may_begin) {
+  for (auto& [name, member] : facts.members) member.report.started = 5;
+  facts.present.plan = make_plan(facts);
+  for (auto& [name, member] : facts.members) member.report.started = 6;
+  const Plan plan = decode<Plan>(encode(revise_plan(facts)));
+  EXPECT_EQ(plan.started.at(plan.order.front()), 6u);
+  EXPECT_EQ(plan.started.at(plan.order.back()), 5u);
 }
 
 }  // namespace hearsay::services::rollout::test

@@ -7,8 +7,14 @@
 namespace hearsay::services::rollout {
 namespace {
 
-// News of members and of keys that belongs to one moment may arrive this far apart.
-constexpr Duration kNewsMargin = std::chrono::seconds(2);
+// Keeps the plan of a very large fleet within the size of a value.
+constexpr std::size_t kStartsNotedMax = 2000;
+
+void append_member(Plan& plan, const std::string& name, const Participant& member) {
+  plan.order.push_back(name);
+  if (member.report.started != 0 && plan.started.size() < kStartsNotedMax)
+    plan.started[name] = member.report.started;
+}
 
 class Revision {
  public:
@@ -28,6 +34,8 @@ class Revision {
     }
     plan_.invited = static_cast<std::uint32_t>(invited - invited_dropped);
     std::erase_if(plan_.order, [&](const std::string& name) { return dropped.contains(name); });
+    for (const std::string& name : dropped) plan_.started.erase(name);
+    note_restarts();
     add_outsiders();
     stop_counting_the_departed();
     return plan_;
@@ -40,7 +48,6 @@ class Revision {
     const Phase phase = member.phase_in(trial_);
     const bool was_interrupted = member.report.trial == trial_ && member.report.interruptions > 0;
     if (member.presence == Presence::departed) {
-      if (may_have_returned(member) && place < queue_.open() && !cannot_have_begun(member, place)) return false;
       const bool is_unfinished = has_begun(phase) && phase != Phase::passed;
       if (is_unfinished && member.absent_for < kAbsentWait) return false;
       if ((is_unfinished && !member.is_barred) || was_interrupted) ++plan_.interrupted;
@@ -59,15 +66,6 @@ class Revision {
     return is_absent;
   }
 
-  // This node may have got the version late, after a partition.
-  Duration version_age() const { return std::max(facts_.version_age, facts_.written_ago); }
-
-  // The plan has only members that were up when the version came. So if a farewell is older than that, the plan's
-  // author may have seen a later run of the member.
-  bool may_have_returned(const Participant& member) const {
-    return !member.is_barred && !member.is_ephemeral && member.departed_for > version_age() + kNewsMargin;
-  }
-
   // A silent member may have applied the version on the other side of a partition, or have died of it.
   bool cannot_have_begun(const Participant& member, std::size_t place) const {
     if (facts_.present.orders.is_at_once) return true;  // no later stage needs protection
@@ -83,19 +81,31 @@ class Revision {
            member.absent_for >= kAbsentWait;
   }
 
-  // Those that have been there since before the version.
+  // Those that have been there since before the version. A node that starts gets reports and keys at about the same
+  // time.
   std::size_t count_witnesses() const {
+    constexpr Duration kMargin = std::chrono::seconds(2);
+    // This node may have got the version late, after a partition.
+    const Duration age = std::max(facts_.version_age, facts_.written_ago);
     const std::set<std::string_view> placed(plan_.order.begin(), plan_.order.end());
     return static_cast<std::size_t>(std::ranges::count_if(queue_.counted, [&](const std::string& name) {
       const Participant& member = facts_.member(name);
-      return member.is_up() && member.reporting_for > version_age() + kNewsMargin &&
-             was_in_first_edition(name, placed);
+      return member.is_up() && member.reporting_for > age + kMargin && was_in_first_edition(name, placed);
     }));
   }
 
   // Any other member may have come behind a partition. The first stage then had its majority without that one.
   bool was_in_first_edition(const std::string& name, const std::set<std::string_view>& placed) const {
     return !plan_.added.contains(name) && (plan_.absent.contains(name) || placed.contains(name));
+  }
+
+  // Only of those that may begin, because each revision is a write.
+  void note_restarts() {
+    for (std::size_t place = 0; place < queue_.open(); ++place) {
+      const auto noted = plan_.started.find(queue_.order[place]);
+      if (noted != plan_.started.end())
+        noted->second = std::max(noted->second, facts_.member(noted->first).report.started);
+    }
   }
 
   void add_outsiders() {
@@ -109,7 +119,7 @@ class Revision {
         plan_.added.insert(name);
       if (!member.may_be_up()) plan_.absent.insert(name);
       if (!member.is_up() || !(has_room || is_trying(member.phase_in(trial_)))) continue;
-      plan_.order.push_back(name);
+      append_member(plan_, name, member);
       plan_.absent.erase(name);
       plan_.gone.erase(name);
     }
@@ -153,7 +163,7 @@ Plan make_plan(const Facts& facts) {
     std::size_t before = 0;
     for (const auto& [hash, name] : members) places.emplace(before++ * kMillionths / members.size(), hash, name);
   }
-  for (const auto& [share_before, hash, name] : places) plan.order.push_back(name);
+  for (const auto& [share_before, hash, name] : places) append_member(plan, name, facts.member(name));
   return plan;
 }
 

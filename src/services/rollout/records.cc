@@ -10,6 +10,8 @@
 namespace hearsay::services::rollout {
 namespace {
 
+using NumbersByName = std::map<std::string, std::uint64_t>;
+
 // Released reports have no field for a failed rollback, so this is a part of their format and must not be reworded.
 constexpr const char* kFailedRollbackMark = "going back has failed, too: ";
 
@@ -64,6 +66,8 @@ std::string encode(Record record) {
       add(name_of(value));
     } else if constexpr (std::is_integral_v<T>) {
       add(std::to_string(value));
+    } else if constexpr (std::is_same_v<T, NumbersByName>) {
+      for (const auto& entry : value) add(std::to_string(entry.second) + " " + entry.first);
     } else {
       std::ranges::for_each(value, add);
     }
@@ -91,6 +95,9 @@ Record decode(std::string_view text) {
         value = given == "1";
       } else if constexpr (std::is_integral_v<T>) {
         std::from_chars(given.data(), given.data() + given.size(), value);
+      } else if constexpr (std::is_same_v<T, NumbersByName>) {
+        if (const std::size_t gap = given.find(' '); gap != std::string_view::npos)
+          std::from_chars(given.data(), given.data() + gap, value[std::string(given.substr(gap + 1))]);
       } else {
         value.insert(value.end(), std::string(given));
       }

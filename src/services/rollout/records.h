@@ -1,6 +1,7 @@
 // What members write about a rollout, as lines of "field value" (docs/protocol/rollouts.md).
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -37,7 +38,8 @@ struct Report {
   Phase phase = Phase::waiting;
   std::string note{};
   std::uint32_t format = 0;
-  std::uint32_t turns = 0;  // that it has ever announced
+  std::uint32_t turns = 0;    // that it has ever announced
+  std::uint64_t started = 0;  // grows with each start of its agent or sync
 
   // Further versions.
   std::string fallback{};  // that it goes back to
@@ -80,6 +82,7 @@ struct Report {
     field("note", note);
     field("format", format);
     field("turns", turns);
+    field("started", started);
     field("fallback", fallback);
     field("tried", tried);
     field("passed", passed);
@@ -132,6 +135,7 @@ struct Plan {
   std::uint32_t invited = 0;       // this many at its head had their turn before one that had passed was dropped
   std::uint64_t began_ms = 0;      // when it was first written, if it was written again
   std::set<std::string> added{};   // the first edition lacked them, and they came before any member had passed
+  std::map<std::string, std::uint64_t> started{};  // Report::started of those in `order`
   bool operator==(const Plan&) const = default;
   void each(auto field) {
     field("version", version);
@@ -141,6 +145,7 @@ struct Plan {
     field("absent", absent);
     field("gone", gone);
     field("added", added);
+    field("started", started);
     field("invited", invited);
     field("interrupted", interrupted);
   }

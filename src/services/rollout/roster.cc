@@ -38,6 +38,15 @@ Presence presence_of_barred(const table::MemberTable& members, MemberId id, cons
   return members.row(id).verdict == table::Verdict::suspect ? Presence::unsure : Presence::departed;
 }
 
+// The plan names a later run of the member than its last report here. So the orderly end that this node knows of is
+// not its last one, and it may have died of the version since.
+bool has_missed_return(const Facts& facts, const std::string& name, const Participant& member) {
+  const auto& plan = facts.present.plan;
+  if (!plan || !member.is_known() || member.is_barred) return false;
+  const auto noted = plan->started.find(name);
+  return noted != plan->started.end() && noted->second > member.report.started;
+}
+
 // The members that count even without a report.
 std::set<std::string> expected_members(const Context& context, const Facts& facts) {
   std::set<std::string> names;
@@ -236,7 +245,9 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
   if (!report && !facts.members.contains(name)) return;
   Participant& member = facts.members[name];
   const bool was_up = member.is_up();
-  if (!member.is_reporting) seen_[name].reporting_since = context.now.steady;
+  // A member that has restarted has forgotten what it had heard, even if nobody has missed it.
+  const bool has_restarted = report && report->started != member.report.started;
+  if (!member.is_reporting || has_restarted) seen_[name].reporting_since = context.now.steady;
   member.is_reporting = report.has_value();
   if (report) {
     if (!member.is_known() || report->trial != member.report.trial || report->phase != member.report.phase)
@@ -254,16 +265,15 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
     seen_[name].has_ended_in_order = false;
     member.report = *std::move(report);
   }
-  observe(context, facts.prefix, name, member);
+  observe(context, facts, name, member);
 }
 
 void Roster::on_member(const Context& context, Facts& facts, const std::string& name) {
   if (const auto found = facts.members.find(name); found != facts.members.end())
-    observe(context, facts.prefix, name, found->second);
+    observe(context, facts, name, found->second);
 }
 
-void Roster::observe(const Context& context, const std::string& prefix, const std::string& name,
-                     Participant& member) {
+void Roster::observe(const Context& context, const Facts& facts, const std::string& name, Participant& member) {
   const table::MemberTable& members = context.members;
   const Time now = context.now.steady;
   Seen& seen = seen_[name];
@@ -272,19 +282,19 @@ void Roster::observe(const Context& context, const std::string& prefix, const st
   member.has_left = status == Status::left;
   if (!id.valid()) member.is_reporting = false;
   // The report of a barred member is dropped, so only those without one need the look-up.
-  member.is_barred = id.valid() && !member.is_reporting && is_barred(context, id, prefix);
+  member.is_barred = id.valid() && !member.is_reporting && is_barred(context, id, facts.prefix);
   const bool is_there = status == Status::alive && member.is_reporting && !members.is_unreachable(id);
 
   const Sighting sighting{id, status, is_there};
   if (id.valid()) note_restart_or_farewell(context, sighting, member, seen);
   const Time absent_since = std::min(seen.absent_since, now);
-  const Presence presence = presence_of(members, sighting, member, seen, now - absent_since);
+  Presence presence = presence_of(members, sighting, member, seen, now - absent_since);
+  if ((presence == Presence::departed || presence == Presence::stopped) && has_missed_return(facts, name, member))
+    presence = status == Status::left || seems_failed(members, id) ? Presence::down : Presence::unsure;
   CHECK(presence != Presence::up || (member.is_reporting && !member.is_barred));
 
   // The time that a member was away does not count as time that it has let its turn wait.
   if (presence == Presence::up && !member.is_up() && member.report.phase == Phase::waiting) seen.phase_at = now;
-  if (member.presence != Presence::departed) seen.departed_at = now;
-  member.departed_for = now - seen.departed_at;
   member.presence = presence;
   if (member.is_up()) member.is_replaced = false;
   seen.absent_since = member.is_up() ? kNever : absent_since;
@@ -366,7 +376,7 @@ void Roster::refresh(const Context& context, Facts& facts) {
   std::set<std::string> expected = expected_members(context, facts);
   expected.insert(awaited_.begin(), awaited_.end());
   for (const std::string& name : expected) facts.members.try_emplace(name);
-  for (auto& [name, member] : facts.members) observe(context, facts.prefix, name, member);
+  for (auto& [name, member] : facts.members) observe(context, facts, name, member);
   std::erase_if(facts.members, [&](const auto& entry) {
     const Participant& member = entry.second;
     // An ephemeral member that is forgotten may only be cut off.

@@ -32,8 +32,7 @@ class Roster {
     Time phase_at{};
     Time reporting_since{};
     Time absent_since = kNever;
-    std::uint32_t incarnation = 0;  // when it was last up
-    Time departed_at{};
+    std::uint32_t incarnation = 0;    // when it was last up
     std::uint32_t farewell_in = 0;    // the incarnation of its last farewell
     bool has_said_farewell = false;   // and has not come back
     bool has_ended_in_order = false;  // since its last report
@@ -46,7 +45,7 @@ class Roster {
   };
   void find_missed_members(const Context& context, Facts& facts) const;
   void update_awaited(const Facts& facts);
-  void observe(const Context& context, const std::string& prefix, const std::string& name, Participant& member);
+  void observe(const Context& context, const Facts& facts, const std::string& name, Participant& member);
   static void note_restart_or_farewell(const Context& context, const Sighting& sighting, const Participant& member,
                                        Seen& seen);
   static Presence presence_of(const table::MemberTable& members, const Sighting& sighting,

@@ -78,6 +78,7 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
                   {Errc::wrong_state,
                    "this member takes part in " + step.prefix + " already, as " + base::in_quotes(session.holder()),
                    "stop that, and wait 10 s"});
+  if (is_new || (session.report().is_stopped && !step.is_stopping)) session.on_start(context.now.wall);
   if (is_new) tracker->on_report(context, self, session.report());
   tracker->refresh(context);
   const RolloutTask task = session.step(context.now.steady, step, tracker->facts(), tracker->verdicts());

@@ -96,6 +96,12 @@ void Session::judge_crash(const Input& in) {
   if (had_ended) report_.fallback = report_.passed;
 }
 
+// A counter alone would begin again on an empty disk, and a clock alone may be set back.
+void Session::on_start(WallTime now) {
+  const auto seconds = std::max<std::int64_t>(now.time_since_epoch() / std::chrono::seconds(1), 0);
+  report_.started = std::max(report_.started + 1, static_cast<std::uint64_t>(seconds));
+}
+
 void Session::on_heartbeat(Time now) {
   if (deadline_ != kNever) deadline_ = std::min(task_deadline_, later(now, kStepMax));
 }
@@ -161,6 +167,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
 void Session::take_result(const StepRollout& step) {
   if (Report saved = decode<Report>(step.memory);
       saved.is_edited && saved.prefix == step.prefix && report_.phase != Phase::failed) {
+    saved.started = report_.started;
     report_ = std::move(saved);
     report_.format = kReportFormat;
     task_ = {};

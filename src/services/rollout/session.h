@@ -31,6 +31,8 @@ class Session {
  public:
   Session(std::string self, const StepRollout& first);
 
+  // Its agent or its sync has started.
+  void on_start(WallTime now);
   RolloutTask step(Time now, const StepRollout& step, const Facts& facts, const Verdicts& verdicts);
   // Without heartbeats, a program that was killed during a task is missed only at the task's time limit.
   void on_heartbeat(Time now);
