@@ -96,9 +96,12 @@ void Events::throttle(Context& context, Fire wanted) {
   if (auto error = validate_load(context)) return refuse(context, wanted.id, *std::move(error));
   const auto due = context.members.up() > 1 ? throttle_.reserve(context, bytes) : context.now.steady;
   if (!due) {
-    return refuse(context, wanted.id,
-                  {Errc::wrong_state, "the cluster has more or larger events than its members can fetch in time",
-                   "wait a few seconds, or send smaller events"});
+    return refuse(
+        context, wanted.id,
+        {Errc::wrong_state, "the cluster has more or larger events than its members can fetch in time",
+         throttle_.is_slowed_by_old_zone()
+             ? "wait up to 15 s; only 8 events or 4 KiB a second pass while release 0.4 runs in another zone"
+             : "wait a few seconds, or send smaller events"});
   }
   ++fired_;
   wanted.due = *due;

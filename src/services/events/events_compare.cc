@@ -116,10 +116,12 @@ void Events::compare(Context& context) {
 }
 
 void Events::compare_with(Context& context, MemberId peer) {
+  if (context.members.is_far(peer)) pulls_.on_far_peer(peer);
   context.out.send_bare(component::peer_of(context.members, peer), view(context, !knows_clock_));
 }
 
 void Events::on_view(Context& context, MemberId sender, const wire::EventView& theirs) {
+  if (context.members.is_far(sender)) pulls_.on_far_peer(sender);
   // The peer sees from the answer whether there is something to exchange.
   if (theirs.asks) return context.out.send_bare(component::peer_of(context.members, sender), view(context, false));
   if (theirs.hash != recent_.hash()) exchange(context, sender);

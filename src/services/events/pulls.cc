@@ -56,23 +56,30 @@ void EventPulls::on_event(const Context& context, std::size_t bytes) {
 void EventPulls::on_time(Context& context, base::Rng& rng, const component::Seen& seen, LamportTime first) {
   if (context.now.steady < due_) return;
   due_ = pause_ <= kLastPullPause ? context.after(pause_) : kNever;
+  const bool has_stream_ended = pause_ > kFirstPullPause;
   pause_ *= 2;
   std::vector<MemberId> picked;
   broadcast::pick_peers(
-      context.members, rng, 1,
-      [&](MemberId id, const table::Row& row) {
-        return table::is_up(row.verdict) && component::speaks_hearsay(context, id) &&
-               std::ranges::find(running_, id, &Pull::peer) == running_.end();
-      },
-      picked);
-  if (picked.empty() || running_.size() >= kPullsMax) return;
+      context.members, rng, 1, [&](MemberId id, const table::Row&) { return can_pull_from(context, id); }, picked);
+  if (!picked.empty()) pull_from(context, picked[0], pull_for(seen, first));
+  if (has_stream_ended && can_pull_from(context, far_peer_)) pull_from(context, far_peer_, pull_for(seen, first));
+}
+
+bool EventPulls::can_pull_from(const Context& context, MemberId peer) const {
+  return context.members.contains(peer) && table::is_up(context.members.row(peer).verdict) &&
+         component::speaks_hearsay(context, peer) &&
+         std::ranges::find(running_, peer, &Pull::peer) == running_.end();
+}
+
+void EventPulls::pull_from(Context& context, MemberId peer, const wire::EventPull& pull) {
+  if (running_.size() >= kPullsMax) return;
   Bytes message;
   base::ByteWriter writer(message);
-  wire::encode(writer, pull_for(seen, first));
+  wire::encode(writer, pull);
   const StreamId stream =
-      context.out.request(context.members.address(picked[0]), context.after(context.config.swim.stream_timeout),
+      context.out.request(context.members.address(peer), context.after(context.config.swim.stream_timeout),
                           wire::OnStream{ByteView(message).subspan(1)});
-  running_.push_back({stream, picked[0]});
+  running_.push_back({stream, peer});
 }
 
 bool EventPulls::opened(StreamId stream) const {

@@ -13,6 +13,9 @@ class EventPulls {
  public:
   // Call it for each new event, with the bytes of its name and payload.
   void on_event(const component::Context& context, std::size_t bytes);
+  // This node compares its events with that member of another zone. After a short cut, all of our zone may lack
+  // what no longer fits into a list, so the pulls at the end of a stream go there, too.
+  void on_far_peer(MemberId peer) { far_peer_ = peer; }
   // Whether peers may still pull the events of a stream.
   bool is_streaming(Time now) const { return now < streaming_until_; }
 
@@ -34,7 +37,11 @@ class EventPulls {
     StreamId stream;
     MemberId peer;
   };
+  bool can_pull_from(const component::Context& context, MemberId peer) const;
+  void pull_from(component::Context& context, MemberId peer, const wire::EventPull& pull);
+
   std::vector<Pull> running_;
+  MemberId far_peer_;
   std::size_t new_bytes_ = 0;  // since the last pull that they caused
   Time counted_until_{};       // then they are too old to belong to a stream
   Time streaming_until_{};

@@ -44,6 +44,8 @@ class EventThrottle {
     return context.after(wait);
   }
 
+  bool is_slowed_by_old_zone() const { return has_old_zone_; }
+
   template <class Archive>
   void fields(Archive& archive) {
     archive(bytes_drained_at_, number_drained_at_, old_drained_at_, old_fetches_drained_at_, next_zone_search_,

@@ -101,6 +101,19 @@ TEST(EventStreams, reach_other_zones) {
   }
 }
 
+TEST(EventStreams, a_zone_that_was_cut_off_for_seconds_gets_more_than_fits_into_a_list) {
+  StreamCluster run({.nodes = 6, .bytes = 60'000, .has_zones = true});
+  for (const Place near : {0u, 2u, 4u}) {
+    for (const Place far : {1u, 3u, 5u}) run.cluster.network().block(near, far);
+  }
+  run.fire_for(4s);
+  run.cluster.run_for(5s);
+  run.cluster.network().heal();
+  run.cluster.run_for(90s);
+  EXPECT_GT(run.accepted, 10u);
+  EXPECT_THAT(run.received, testing::Each(run.accepted));
+}
+
 TEST(EventStreams, a_member_that_was_away_for_too_long_says_how_many_it_has_missed) {
   for (const std::size_t bytes : {20u, 1000u}) {
     StreamCluster run({.bytes = bytes});
