@@ -118,6 +118,7 @@ class StagedVersions final : public Feature {
   void on_handing_over(Place place) override {
     if (!is_used_) return;
     auto& sync = machines_.at(place).sync;
+    if (!is_set_up(place)) sync.reset();  // it has never run, so it saves nothing
     if (!sync) return;
     promises_.on_shutdown(place);
     const StepRollout last = sync->last_step();

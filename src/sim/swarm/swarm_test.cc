@@ -236,6 +236,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1821267, "a member that had its turn in the plan counted as the first stage of the late ones"},
       {1826122, "a member's farewell still counted after reports of its next run, so it lost the first turn"},
       {1826587, "the same, but only the plan showed that it had returned"},
+      {1839265, "members that had restarted unnoticed testified that the first one had not begun"},
+      {1839334, "a simulated sync that had never run saved its end, and so began before its agent's join"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)
