@@ -248,4 +248,12 @@ TEST_F(RolloutJudge, a_plan_names_the_latest_start_of_the_members_that_may_begin
   EXPECT_EQ(plan.started.at(plan.order.back()), 5u);
 }
 
+TEST_F(RolloutJudge, only_a_majority_that_has_not_restarted_shows_that_the_first_member_has_not_begun) {
+  set("a", Presence::down, 30s);
+  for (const char* name : {"d", "e", "f"}) facts.members.at(name).reporting_for = 1h;
+  EXPECT_EQ(revise_plan(facts).order.front(), "a");
+  facts.members.at("c").reporting_for = 1h;
+  EXPECT_EQ(revise_plan(facts).order.front(), "b");
+}
+
 }  // namespace hearsay::services::rollout::test

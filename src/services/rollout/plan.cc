@@ -76,7 +76,11 @@ class Revision {
     // The first stage begins only when most members have heard of that. Then one of this majority would know, and
     // would have said so by now. It takes two thirds, because members may have come and gone since.
     const std::size_t missing = std::max(queue_.counted.size(), queue_.order.size()) - queue_.reachable;
-    const bool has_majority = count_witnesses() >= 2 * std::max<std::size_t>(missing, 1);
+    // Those that have restarted are reachable, but may have been the other half, and have forgotten it.
+    const auto original = static_cast<std::size_t>(std::ranges::count_if(
+        queue_.counted, [this](const std::string& name) { return !plan_.added.contains(name); }));
+    const std::size_t witnesses = count_witnesses();
+    const bool has_majority = witnesses >= 2 * std::max<std::size_t>(missing, 1) && 2 * witnesses > original;
     return has_majority && queue_.begun == 0 && member.report.format >= kReportFormat &&
            member.absent_for >= kAbsentWait;
   }

@@ -38,11 +38,11 @@ Presence presence_of_barred(const table::MemberTable& members, MemberId id, cons
   return members.row(id).verdict == table::Verdict::suspect ? Presence::unsure : Presence::departed;
 }
 
-// The plan names a later run of the member than its last report here. So the orderly end that this node knows of is
-// not its last one, and it may have died of the version since.
+// The plan names a later run of the member than this node has a report of. So the orderly end that this node knows
+// of may be that of an earlier run, and the member may have died of the version since.
 bool has_missed_return(const Facts& facts, const std::string& name, const Participant& member) {
   const auto& plan = facts.present.plan;
-  if (!plan || !member.is_known() || member.is_barred) return false;
+  if (!plan || member.is_barred) return false;
   const auto noted = plan->started.find(name);
   return noted != plan->started.end() && noted->second > member.report.started;
 }
