@@ -103,6 +103,7 @@ struct Context {
   Admission* admission = nullptr;  // null: all members are admitted, and refusals are not recorded
   AckPayload ack_payload{};
   trust::Keys* keys = nullptr;  // null unless the cluster requires identities
+  bool is_backlog = false;      // this input may have waited during a pause of the process
 
   // These two require `keys`.
   wire::KeyId key_of(MemberId id) const { return keys->key_of(members.name(id), members.meta(id)); }

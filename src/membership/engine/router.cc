@@ -100,9 +100,10 @@ void Router::input(Now now, Handle handle) {
   try {
     CHECK(now.steady >= latest_);
     // After a pause, the packets that have waited come before the time does.
-    if (required_ != nullptr &&
-        join::pause_length(std::max(next_, latest_), now.steady, config_.contact.pause_min) > Duration{})
-      required_->doubt_records(now.steady, trust::kBacklogTime);
+    if (join::pause_length(std::max(next_, latest_), now.steady, config_.contact.pause_min) > Duration{}) {
+      backlog_until_ = later(now.steady, trust::kBacklogTime);
+      if (required_ != nullptr) required_->doubt_records(now.steady, trust::kBacklogTime);
+    }
     latest_ = now.steady;
     inflation_.on_time(latest_);
     Context context{now,         config_,
@@ -110,7 +111,7 @@ void Router::input(Now now, Handle handle) {
                     out_,        outcomes_,
                     counters_,   protocol_->extension(),
                     &admission_, services_.ack_payload(),
-                    required_};
+                    required_,   now.steady < backlog_until_};
     if (links_) renew_link_key(context);
     handle(context);
     drain(context);

@@ -163,6 +163,7 @@ class Router {
   std::vector<std::string> refused_;  // scratch
   std::string defunct_;               // why; empty: it works
   Time latest_{};                     // the last input
+  Time backlog_until_{};              // see Context::is_backlog
   Time pause_told_{};                 // when we last reported a pause of this process
   Time next_ = kNever;                // the components' next deadline after the last input
 };

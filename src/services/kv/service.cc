@@ -223,9 +223,10 @@ void Kv::hear_view(Context& context, const Origin& origin, ByteView body) {
   if (readable(context, view) == nullptr) return;
   const MemberId sender = sender_of(context, origin, view->sender);
   if (!sender.valid()) return;
-  replica_.on_clock(context, *view);
+  // Old readings would set our clock back, and with it the dates of our writes and the ends of deletions.
+  if (!context.is_backlog) replica_.on_clock(context, *view);
   replica_.shared_settings.on_view(context, *view);
-  if (writing_.on_clock()) write_waiting(context);
+  if (!context.is_backlog && writing_.on_clock()) write_waiting(context);
   spreading_.on_view(context, sender, *view);
   hand_over_.on_view(context, *view);
 }

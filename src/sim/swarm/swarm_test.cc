@@ -238,6 +238,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1826587, "the same, but only the plan showed that it had returned"},
       {1839265, "members that had restarted unnoticed testified that the first one had not begun"},
       {1839334, "a simulated sync that had never run saved its end, and so began before its agent's join"},
+      {1852573, "clock readings that had waited during a pause set the clock back, so deletions ended early"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

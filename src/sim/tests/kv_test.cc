@@ -32,6 +32,21 @@ TEST_P(BothFamilies, a_write_is_everywhere_within_two_seconds_and_a_large_one_so
   EXPECT_EQ(figures(7).entries, 1u);
 }
 
+TEST_P(BothFamilies, a_write_just_after_a_pause_is_not_dated_back) {
+  SimulatedCluster& cluster = build(3, GetParam());
+  put(0, "key", "first");
+  until_equal(seconds(10));
+  cluster.pause(2);
+  for (const Place writer : {0u, 1u}) put(writer, "other", std::string(100'000, 'x'));
+  cluster.run_for(minutes(2));
+  put(0, "key", "second");
+  cluster.run_for(seconds(10));
+  cluster.resume(2);
+  put(2, "key", "third");
+  until_equal(minutes(2));
+  EXPECT_EQ(get(0, "key"), "third");
+}
+
 TEST_P(BothFamilies, a_large_value_comes_about_once_to_each) {
   base::Rng rng(1);
   std::string value(300'000, ' ');
