@@ -39,4 +39,17 @@ struct TaggedAddressForm : TaggedAddress {
   settings::Settings rows();
 };
 
+struct TargetKey {
+  CheckDefinition::Kind kind;
+  const char* key;
+};
+// In the order in which Consul chooses among several.
+inline constexpr TargetKey kTargetKeys[] = {{CheckDefinition::Kind::http, "http"},
+                                            {CheckDefinition::Kind::tcp, "tcp"},
+                                            {CheckDefinition::Kind::udp, "udp"},
+                                            {CheckDefinition::Kind::grpc, "grpc"},
+                                            {CheckDefinition::Kind::command, "args"},
+                                            {CheckDefinition::Kind::h2ping, "h2ping"},
+                                            {CheckDefinition::Kind::alias, "alias_service"}};
+
 }  // namespace hearsay::agent
