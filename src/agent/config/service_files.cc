@@ -210,8 +210,9 @@ class ServiceFileReader {
   }
 
   void warn_if_unusable(const CheckDefinition& check) {
+    const std::string listed = std::string(user_ == FilesFor::command ? kUnusableCheckId : "") + check.id;
     if (is_placeholder(check))
-      found_.warnings.push_back(place_ + "the check \"" + check.id + "\" is always critical: " + check.notes);
+      found_.warnings.push_back(place_ + "the check \"" + listed + "\" is always critical: " + check.notes);
   }
 
   void warn_of(const std::string& subject, const SkippedKeys& skipped) {
