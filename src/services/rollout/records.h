@@ -63,7 +63,7 @@ struct Report {
 
   // What it has seen of the others.
   bool is_isolated = false;             // see Facts::knows_fleet
-  bool misses_members = false;          // ... and Facts::misses_members
+  bool misses_members = false;          // ... and Facts::misses_members; otherwise, most participants are down
   bool awaits_former = false;           // ... and Facts::awaits_former
   std::vector<std::string> unheard{};   // ... and Facts::own_unheard
   std::string lost{};                   // a member that went down during this trial, or has failed

@@ -94,8 +94,10 @@ bool knows_whom_it_misses(const Context& context, const Facts& facts) {
 // A peer that has not noticed a cut yet passes on the reports of some members behind it. Those must not stand for
 // the former participants whose reports are missing.
 bool may_be_behind_cut(const Context& context, const Facts& facts, const std::string& name) {
-  if (!facts.lacks_former || name == context.config.name) return false;
   const table::MemberTable& members = context.members;
+  const bool misses_any = facts.lacks_former || (component::has_restarted(context) &&
+                                                 (!facts.missed.empty() || members.arrival().missed > 0));
+  if (!misses_any || name == context.config.name) return false;
   const MemberId id = members.find(name);
   if (!id.valid()) return true;
   const bool is_cut_noticed = context.now.steady - members.self_row().status_since >= kRemembered;
@@ -113,7 +115,7 @@ bool sees_most_members(const Context& context, const Facts& facts) {
   }
   std::size_t missed = members.arrival().missed + facts.missed.size();
   for (const auto& [name, member] : facts.members) {
-    if (member.is_known() && is_counted(member, {}) && !facts.is_skipped(name) &&
+    if (facts.lacks_former && member.is_known() && is_counted(member, {}) && !facts.is_skipped(name) &&
         may_be_behind_cut(context, facts, name))
       ++missed;
   }
@@ -124,9 +126,12 @@ bool sees_most_members(const Context& context, const Facts& facts) {
 // knows, or nobody around may miss most members.
 bool has_found_fleet(const Context& context, const Facts& facts) {
   if (facts.blocked_by == Rollout::Cause::incomplete) return false;
+  // One that misses most participants cannot pass on their reports. If it counted, a rack that is cut off would
+  // forget the fleet by restarting one member after the other.
   const auto knows = [&](const auto& entry) {
-    return entry.first != context.config.name && entry.second.is_up() && !entry.second.report.is_isolated &&
-           !may_be_behind_cut(context, facts, entry.first);
+    const auto& [name, member] = entry;
+    return name != context.config.name && member.is_up() && !member.report.is_isolated &&
+           !member.report.misses_members && !may_be_behind_cut(context, facts, name);
   };
   if (std::ranges::any_of(facts.members, knows)) return true;
   // It may have joined a remnant of the cluster, in this run or an earlier one. A new node has no count of its own,

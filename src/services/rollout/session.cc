@@ -39,6 +39,11 @@ bool is_prepared_for(const StepRollout& step, const Facts& facts, const std::str
   return !version.empty() && step.prepared.value_or(facts.present.version) == version;
 }
 
+bool misses_most_participants(const Facts& facts, const Verdicts& verdicts) {
+  const Queue& queue = (facts.present.plan && !facts.is_present_good() ? verdicts.present : verdicts.late).queue;
+  return 2 * queue.reachable < queue.counted.size();
+}
+
 }  // namespace
 
 void fail_trial(Report& report, const std::string& why) {
@@ -129,7 +134,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   const Input in{now, step, facts, verdicts};
   take_result(step);
   report_.is_isolated = !facts.knows_fleet;
-  report_.misses_members = report_.is_isolated && facts.misses_members;
+  report_.misses_members = report_.is_isolated ? facts.misses_members : misses_most_participants(facts, verdicts);
   report_.awaits_former = facts.awaits_former;
   report_.unheard = facts.own_unheard;
   if (has_crashed_after_passing_) {

@@ -239,10 +239,25 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1839265, "members that had restarted unnoticed testified that the first one had not begun"},
       {1839334, "a simulated sync that had never run saved its end, and so began before its agent's join"},
       {1852573, "clock readings that had waited during a pause set the clock back, so deletions ended early"},
+      {1877911, "a rack that was cut off restarted in turn, and took itself for the whole fleet"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)
       ADD_FAILURE() << "seed " << seed << ": " << what << ": " << why;
+  }
+}
+
+TEST(Swarm, a_rack_that_restarts_in_turn_behind_a_cut_reports_no_success) {
+  using std::chrono::seconds;
+  for (const int first_stop : {28, 34, 38, 48}) {
+    for (const std::uint32_t ephemeral : {0u, 5u}) {
+      ClusterPlan plan = all_swarm_plan(1877911);  // n0 and n1 of seven are cut off after 27 s
+      plan.ephemeral = ephemeral;
+      for (Fault& fault : plan.faults) {
+        if (fault.what == Fault::What::stop) fault.at = seconds(first_stop + (fault.place == 0 ? 0 : 8));
+      }
+      for (const auto& what : judge(plan).wrong) ADD_FAILURE() << first_stop << ", " << ephemeral << ": " << what;
+    }
   }
 }
 
