@@ -7,8 +7,6 @@ namespace hearsay::agent {
 namespace {
 
 constexpr std::size_t kShortTextBytesMax = 256;
-// People write huge numbers to mean "never".
-constexpr std::uint32_t kResultsInRowMax = INT32_MAX;
 
 settings::Field text_with_lines(std::string& place, std::size_t bytes_max) {
   settings::Field field = settings::text(place, bytes_max);
@@ -83,11 +81,11 @@ settings::Settings CheckForm::rows() {
        "The name that the certificate must have."},
       {"interval", duration(check.interval, 1s, kLongestGiven), "Time between two runs."},
       {"timeout", duration(check.timeout, 1ms, kLongestGiven), "A run that takes longer has failed."},
-      {"success_before_passing", number(check.success_before_passing, {0, kResultsInRowMax}),
+      {"success_before_passing", number(check.success_before_passing, {0, 1000}),
        "Successes in a row until it passes. 0 is the same as 1."},
-      {"failures_before_warning", number(check.failures_before_warning, {0, kResultsInRowMax}),
+      {"failures_before_warning", number(check.failures_before_warning, {0, 1000}),
        "Failures in a row until it is a warning. 0: no warning comes first."},
-      {"failures_before_critical", number(check.failures_before_critical, {0, kResultsInRowMax}),
+      {"failures_before_critical", number(check.failures_before_critical, {0, 1000}),
        "Failures in a row until it is critical. 0 is the same as 1."},
       {"status", text(status, kShortTextBytesMax),
        "Its health before the first result: `passing`, `warning` or `critical`.", kReloads, "initial"},

@@ -229,7 +229,7 @@ TEST(Definition, errors_say_what_is_wrong) {
       {R"({"http": "http://a/", "tcp": "a:1"})", "of two kinds: http and tcp"},
       {R"({"ttl": "10s", "interval": "10s"})", "a ttl and an interval"},
       {R"({"tcp": "a:1", "status": "fine"})", "\"status\" is not a health"},
-      {R"({"tcp": "a:1", "success_before_passing": -1})", "write a number from 0 to 2147483647"},
+      {R"({"tcp": "a:1", "success_before_passing": -1})", "write a number from 0 to 1000"},
       {R"({"args": ["a"], "run": ["b"]})", "\"run\" and \"args\" differ"},
       {R"([{"ttl": "10s", "id": "a"}, {"ttl": "10s", "id": "a"}])", "another one has the id \"a\""},
       {R"("tcp")", "it is not a table"},

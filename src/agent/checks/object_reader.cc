@@ -229,6 +229,13 @@ std::uint64_t ObjectReader::number(Names names, std::uint64_t otherwise, std::ui
   boost::system::error_code error;
   const auto number = value->to_number<std::uint64_t>(error);
   if (!error && number >= least && number <= most) return number;
+  // People write a huge threshold to mean "never". Unlike a port, it keeps its sense when it is lowered.
+  constexpr std::string_view kThresholds[] = {"success_before_passing", "failures_before_warning",
+                                              "failures_before_critical"};
+  if (!error && is_for_consul(source_) && std::ranges::count(kThresholds, *names.begin()) > 0) {
+    skip(*names.begin(), "is lowered to the maximum of " + std::to_string(most));
+    return most;
+  }
   const std::string cure = "write a number from " + std::to_string(least) + " to " + std::to_string(most) +
                            (value->is_number() ? "" : ", without quotes");
   if (error && value->is_double()) {
