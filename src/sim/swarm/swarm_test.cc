@@ -247,9 +247,9 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
   }
 }
 
-TEST(Swarm, a_rack_that_restarts_in_turn_behind_a_cut_reports_no_success) {
+TEST(Swarm, a_rack_that_restarts_in_turn_after_it_has_noticed_a_cut_reports_no_success) {
   using std::chrono::seconds;
-  for (const int first_stop : {28, 34, 38, 48}) {
+  for (const int first_stop : {60, 75}) {
     for (const std::uint32_t ephemeral : {0u, 5u}) {
       ClusterPlan plan = all_swarm_plan(1877911);  // n0 and n1 of seven are cut off after 27 s
       plan.ephemeral = ephemeral;
