@@ -32,7 +32,7 @@ int run_event(const ApiClient& client, const EventOptions& options, Terminal& te
   if (!patience) return wrong_usage(terminal, "event", patience.error());
   const auto answer = client.call(api::kSendEvent, body, *patience);
   if (!answer) return report(terminal, "event", answer.error());
-  // Any name is valid, so this cannot be refused. But whoever meant a subcommand must learn what has happened.
+  // Any name is valid, so this cannot be refused. But a user who meant a subcommand must be told.
   if (looks_like_subcommand(options.name)) {
     terminal.err("note: sent an event named \"" + options.name +
                  "\"; `hearsay event` has no subcommands. `hearsay timeline` lists recent events.\n");

@@ -127,7 +127,7 @@ constexpr GuessedSubcommand kGuessedSubcommands[] = {
      "plain `hearsay agent` runs one, `hearsay info` shows its health, and `hearsay leave` stops it"},
 };
 
-// Verbs that mean much the same. Whoever types one is led to the first of its line that the group has.
+// Verbs that mean much the same. A user who types one is led to the first of its line that the group has.
 constexpr std::string_view kSimilarVerbs[] = {
     "list ls",
     "delete remove deregister revoke rm del unset unregister",

@@ -146,7 +146,7 @@ std::optional<Outcome::Kind> MemberTable::maybe_reject(const AliveClaim& alive, 
         alive.incarnation.value < row.incarnation || (alive.incarnation.value == row.incarnation && same_facts);
     return harmless ? Kind::stale : Kind::about_self;
   }
-  // A member that returns at another address may count its incarnations anew.
+  // A member that returns at another address may begin its incarnations again.
   if (address != AddressRuling::same) return std::nullopt;
   const Standing held{row.verdict, Incarnation{row.incarnation}};
   if (!supersedes(family_, {Verdict::alive, alive.incarnation}, held)) return Kind::stale;

@@ -10,7 +10,7 @@ namespace hearsay::host {
 namespace {
 
 // How often this machine's addresses are checked. An address is gone after it was missing this many times in a row,
-// because interfaces disappear for a moment while they are set up anew.
+// because interfaces disappear for a moment while they are set up again.
 constexpr auto kAddressLook = std::chrono::seconds(1);
 constexpr unsigned kMissedLooks = 3;
 // How long after an answer the advertised host name is looked up again.
