@@ -4,6 +4,7 @@
 
 #include "services/events/recent.h"
 #include "services/service.h"
+#include "wire/encoded.h"
 #include "wire/state.h"
 
 namespace hearsay::services {
@@ -73,9 +74,7 @@ bool EventPulls::can_pull_from(const Context& context, MemberId peer) const {
 
 void EventPulls::pull_from(Context& context, MemberId peer, const wire::EventPull& pull) {
   if (running_.size() >= kPullsMax) return;
-  Bytes message;
-  base::ByteWriter writer(message);
-  wire::encode(writer, pull);
+  const Bytes message = wire::encoded(pull);
   const StreamId stream =
       context.out.request(context.members.address(peer), context.after(context.config.swim.stream_timeout),
                           wire::OnStream{ByteView(message).subspan(1)});
