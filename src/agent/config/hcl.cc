@@ -231,8 +231,11 @@ Result<json::value> parse_hcl(std::string_view text, std::vector<std::string>* w
   if (disk::clean_text(text) != text || text.find('\0') != std::string_view::npos)
     return fail(Errc::invalid_argument, "the file is in another encoding, such as UTF-16", "save it as UTF-8");
   // A file that a release could read keeps its meaning.
-  const bool was_readable = HclParser(text, HclDialect::release_0_4, nullptr).read_body(0).has_value();
-  return HclParser(text, was_readable ? HclDialect::release_0_4 : HclDialect::consul, warnings).read_body(0);
+  std::vector<std::string> doubts;
+  auto as_before = HclParser(text, HclDialect::release_0_4, &doubts).read_body(0);
+  if (!as_before) return HclParser(text, HclDialect::consul, warnings).read_body(0);
+  if (warnings != nullptr) warnings->insert(warnings->end(), doubts.begin(), doubts.end());
+  return as_before;
 }
 
 }  // namespace hearsay::agent
