@@ -210,7 +210,7 @@ def test_the_command_registers_a_large_file_with_mistakes_that_consul_tolerates(
         assert agent.ask("service", "register", "--file", str(file)).stderr.count("is always critical") == 3
         agent.end(signal.SIGTERM)
         agent.start()
-        assert agent.ask("service", "report", "_unusable:address:address", "passing", check=False).returncode == 1
+        assert "cannot run" in agent.ask("service", "report", "_definition:address:address", "passing", check=False).stderr
         all_find([agent], {"good"})
         assert '"tcp" is not a host' in agent.ask("service", "list").stdout
         file.write_text(right)
@@ -330,3 +330,43 @@ def test_odd_files_are_reloaded_without_a_configuration_file(cluster):
     agent.ask("reload")
     all_find([agent], {"tags", "docker"})
     agent.says("is not a whole number", "has control characters", "docker_container_id")
+
+
+def test_the_id_of_a_check_does_not_make_it_unusable(cluster):
+    agent = cluster.hearsay("n1").start()
+    agent.api("PUT", "/v1/instances/web", {"name": "web", "check": {"id": "_unusable:web", "ttl": "1h"}})
+    agent.ask("service", "report", "_unusable:web", "passing")
+    all_find([agent], {"web"})
+
+
+def test_a_file_without_a_service_causes_a_warning_and_a_misspelled_one_an_error(cluster):
+    agent, file = cluster.hearsay("n1").start(), cluster.directory / "web.hcl"
+    for text in ("", "# none\n", "{}", "services = []", 'datacenter = "dc1"', 'check { id = "disk" ttl = "1h" }'):
+        file.write_text(text)
+        assert "nothing is registered" in agent.ask("service", "register", "--file", str(file)).stderr
+    for text in ('servce { name = "web" }', "port = 80", "services = 3"):
+        file.write_text(text)
+        assert agent.ask("service", "register", "--file", str(file), check=False).returncode == 2
+
+
+def test_the_command_registers_the_services_beside_one_that_exceeds_a_limit(cluster):
+    agent, file = cluster.hearsay("n1").start(), cluster.directory / "web.json"
+    beat = {"ttl": "1h", "status": "passing"}
+    checks = {"long": [{**beat, "notes": "n" * 70_000}], "many": [beat] * 3000, "short": [{**beat, "notes": "kept"}]}
+    file.write_text(json.dumps({"services": [{"name": "web", "id": name, "checks": some} for name, some in checks.items()]}))
+    warnings = agent.ask("service", "register", "--file", str(file)).stderr
+    assert '"long" is too large with the notes' in warnings and '"many" is always critical' in warnings
+    all_find([agent], {"long", "short"})
+    assert agent.api("GET", "/v1/instances/short")["checks"][0]["notes"] == "kept"
+
+
+def test_notes_give_way_if_the_services_of_a_file_do_not_fit(cluster):
+    file, names = cluster.directory / "web.json", {f"web{number}" for number in range(60)}
+    check = {"ttl": "1h", "status": "passing", "notes": "n" * 30_000}
+    file.write_text(json.dumps({"services": [{"name": "web", "id": name, "check": check} for name in names]}))
+    reader = configure(cluster.hearsay("n1"), f'service_files = "{file}"').start()
+    reader.says("the notes of all checks are left out")
+    other = cluster.hearsay("n2").start()
+    done = other.ask("service", "register", "--file", str(file))
+    assert "the notes of all checks are left out" in done.stderr and done.stdout.count("is registered") == 60
+    all_find([reader, other], names)

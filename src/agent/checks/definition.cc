@@ -186,7 +186,10 @@ void read_kind(ObjectReader& from, Source source, CheckForm& form) {
   }
   read_command(from, source, check);
   choose_kind(from, source, form);
-  if (check.kind == CheckKind::none) {
+  if (is_for_consul(source) && std::exchange(form.is_unusable, false)) from.skip("unusable");
+  if (form.is_unusable && check.kind != CheckKind::none)
+    from.refuse(std::string("it is of two kinds: unusable and ") + name_of(check.kind), "leave out \"unusable\"");
+  if (check.kind == CheckKind::none && !form.is_unusable) {
     from.refuse_last("it does not say what to check",
                      "add http, tcp, udp, grpc, h2ping, ttl, alias_service or alias_node; the configuration also "
                      "allows \"run\"");
@@ -216,14 +219,6 @@ void read_http(ObjectReader& from, CheckForm& form) {
   if (check.kind == CheckKind::h2ping) check.tls = form.h2ping_use_tls;
 }
 
-CheckDefinition make_unusable_check(std::string id, std::string name, const Error& reason) {
-  CheckDefinition check;
-  check.id = std::move(id);
-  check.name = std::move(name);
-  check.notes = describe(reason);
-  return check;
-}
-
 CheckDefinition read_fields(ObjectReader& from, Source source) {
   CheckForm form;
   CheckDefinition& check = form.check;
@@ -250,10 +245,6 @@ CheckDefinition read_fields(ObjectReader& from, Source source) {
   }
   skip_keys_of_other_kinds(from, source, check);
   if (const auto reason = from.take_unusable()) return make_unusable_check(check.id, check.name, *reason);
-  if (check.id.starts_with(kUnusableCheckId)) {
-    check.kind = CheckKind::none;
-    check.ttl = {};
-  }
   return check;
 }
 
@@ -413,6 +404,14 @@ const char* name_of(CheckDefinition::Kind kind) {
       return "alias";
   }
   return "?";
+}
+
+CheckDefinition make_unusable_check(std::string id, std::string name, const Error& reason) {
+  CheckDefinition check;
+  check.id = std::move(id);
+  check.name = std::move(name);
+  check.notes = describe(reason);
+  return check;
 }
 
 bool is_reserved_check_id(std::string_view id) {

@@ -19,9 +19,6 @@ namespace hearsay::agent {
 inline constexpr std::size_t kInstancesMax = 10'000;
 inline constexpr std::size_t kAllChecksMax = 40'000;
 inline constexpr std::size_t kCheckIdBytesMax = 2 * kInstanceIdBytesMax;
-// Begins the id of a check that stands for an unusable value in a registered file. It is always critical, and its
-// notes have the reason. It is sent and saved as a ttl check, which earlier releases show as critical, too.
-inline constexpr std::string_view kUnusableCheckId = "_unusable:";
 
 struct CheckDefinition {
   enum class Kind : std::uint8_t { none, ttl, http, tcp, command, grpc, alias, h2ping, udp, member_alias };
@@ -59,6 +56,8 @@ struct CheckDefinition {
   bool operator==(const CheckDefinition&) const = default;
 };
 const char* name_of(CheckDefinition::Kind kind);
+// A check that stands for a value that cannot be used. It is always critical, and its notes have the reason.
+CheckDefinition make_unusable_check(std::string id, std::string name, const Error& reason);
 // Checks that are defined outside a service, each after the id of its instance. Empty: the whole member.
 using SeparateChecks = std::vector<std::pair<std::string, CheckDefinition>>;
 

@@ -68,6 +68,9 @@ settings::Settings CheckForm::rows() {
        "The member that has `alias_service`. Without that key, the check shares the health of the member."},
       {"run", settings::texts(check.run, kTextsMax),
        "A program and its arguments. Exit status 0 passes, and 1 is a warning.", kReloads, "args script_args"},
+      {"unusable", boolean(is_unusable),
+       "It is always critical, and `notes` says why. `service register --file` sends this for a value that cannot "
+       "be used."},
       {"method", text(check.method, 32), "The method of the HTTP request."},
       {"header", inner_table(settings::Kind::table, UINT64_MAX),
        "Header fields of the HTTP request, each a string or a list."},

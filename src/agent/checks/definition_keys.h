@@ -22,6 +22,7 @@ struct CheckForm {
   CheckDefinition check;
   std::map<CheckDefinition::Kind, std::string> targets;
   std::string status;
+  bool is_unusable = false;
   bool disable_redirects = false;
   bool tls_skip_verify = false;
   bool tcp_use_tls = false;

@@ -31,8 +31,8 @@ boost::json::object definition_view(const CheckDefinition& check) {
   put("id", check.id, usual.id);
   put("name", check.name, usual.name);
   put("notes", check.notes, usual.notes);
-  if (check.id.starts_with(kUnusableCheckId)) {
-    view["ttl"] = "1s";
+  if (check.kind == CheckKind::none) {
+    view["unusable"] = true;
     return view;
   }
   put_duration("ttl", check.ttl);

@@ -179,7 +179,7 @@ void for_each_saved_check(boost::json::object& all, const Visit& visit) {
 }
 
 void set_newer_checks_aside(boost::json::object& all) {
-  static constexpr const char* kNewerKeys[] = {"udp", "alias_node", "h2ping", "tcp_use_tls"};
+  static constexpr const char* kNewerKeys[] = {"udp", "alias_node", "h2ping", "tcp_use_tls", "unusable"};
   boost::json::object newer;
   for_each_saved_check(all, [&](const std::string& id, boost::json::object& check) {
     const bool is_newer = std::ranges::any_of(kNewerKeys, [&](const char* key) { return check.contains(key); });

@@ -88,18 +88,32 @@ std::optional<json::object> with_checks_in_order_of_consul(const json::object& s
   return ordered;
 }
 
+// Tells a service with a mistake from a file that has none, such as one with the settings of Consul's agent.
+bool resembles_service(const json::object& file) {
+  static constexpr std::string_view kKeysOfServices[] = {"id", "port", "address", "tags", "meta"};
+  const auto has_name = [](const json::value& table) {
+    return table.is_object() && ObjectReader(table.get_object(), Source::consul_file).has("name");
+  };
+  return std::ranges::any_of(file, [&](const auto& entry) {
+    const std::string key = base::lower_case(entry.key());
+    if (key == "service" || key == "services") return !entry.value().is_structured() && !entry.value().is_null();
+    const bool may_be_misspelled = key.starts_with('s') && key != "segments";
+    return std::ranges::count(kKeysOfServices, key) > 0 ||
+           (may_be_misspelled && std::ranges::any_of(tables_in(entry.value()), has_name));
+  });
+}
+
 class ServiceFileReader {
  public:
   explicit ServiceFileReader(FilesFor user) : user_(user) {}
 
-  // `may_have_none`: it may be a file with other settings of Consul's agent.
-  Result<void> read(std::string_view text, const std::string& path, bool may_have_none) {
+  Result<void> read(std::string_view text, const std::string& path, bool is_in_directory) {
     place_ = path.empty() ? "" : path + ": ";
     std::vector<std::string> warnings;
     auto file = parse_json_or_hcl(text, warnings);
     for (const std::string& warning : warnings) found_.warnings.push_back(place_ + warning);
     if (file) unwrap_single_blocks(*file);
-    const Result<void> done = file ? add_file(*file, may_have_none) : Failure(file.error());
+    const Result<void> done = file ? add_file(*file, is_in_directory) : Failure(file.error());
     if (!done) return fail(Errc::invalid_argument, place_ + done.error().cause, done.error().cure);
     return {};
   }
@@ -129,7 +143,7 @@ class ServiceFileReader {
     CheckDefinition check;
   };
 
-  Result<void> add_file(const json::value& file, bool may_have_none) {
+  Result<void> add_file(const json::value& file, bool is_in_directory) {
     const json::object* object = file.if_object();
     if (object == nullptr) return add_service(file);
     json::array services;
@@ -149,7 +163,8 @@ class ServiceFileReader {
     }
     // Consul's configuration entries, such as service-defaults, have a name and a kind.
     has_name = has_name && !ObjectReader(*object, Source::consul_file).has("kind");
-    if (services.empty() && (has_name || (checks.empty() && !may_have_none))) return add_service(file);
+    const bool lacks_name = checks.empty() && !is_in_directory && resembles_service(*object);
+    if (services.empty() && (has_name || lacks_name)) return add_service(file);
     for (const json::value& check : checks) {
       if (auto added = add_separate_check(check); !added) return added;
     }
@@ -210,9 +225,8 @@ class ServiceFileReader {
   }
 
   void warn_if_unusable(const CheckDefinition& check) {
-    const std::string listed = std::string(user_ == FilesFor::command ? kUnusableCheckId : "") + check.id;
     if (is_placeholder(check))
-      found_.warnings.push_back(place_ + "the check \"" + listed + "\" is always critical: " + check.notes);
+      found_.warnings.push_back(place_ + "the check \"" + check.id + "\" is always critical: " + check.notes);
   }
 
   void warn_of(const std::string& subject, const SkippedKeys& skipped) {

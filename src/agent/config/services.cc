@@ -7,6 +7,7 @@
 
 #include "agent/checks/definition.h"
 #include "agent/checks/definition_keys.h"
+#include "agent/config/published_size.h"
 #include "agent/config/service_files.h"
 #include "agent/member/datacenters.h"
 #include "hearsay/state.h"
@@ -92,29 +93,41 @@ void load_service_files(Loaded& loaded) {
   for (CheckDefinition& check : files->member_checks) config.checks_of_files.emplace_back("", std::move(check));
 }
 
+std::size_t published_bytes(const AgentConfig& config) {
+  std::size_t bytes = 0;
+  for (const ServiceDefinition& service : all_services(config)) {
+    if (fault_of(service.instance)) continue;
+    ServiceInstance published = least_published(service);
+    if (fault_of(published)) published.checks.clear();
+    bytes += catalogue::encode_facts(published).size() + catalogue::encode_health(published).size();
+  }
+  return bytes;
+}
+
+void maybe_drop_notes_of_files(Loaded& loaded) {
+  if (published_bytes(loaded.config) <= loaded.config.node.state.node_bytes_max) return;
+  bool had_notes = false;
+  for (ServiceDefinition& service : loaded.config.services_of_files) had_notes = drop_notes(service) || had_notes;
+  if (had_notes)
+    loaded.warnings.push_back(loaded.config.service_files +
+                              ": the notes of all checks are left out to make room for the services; to keep them, "
+                              "raise state.node_bytes_max on all members");
+}
+
 // A reload does not wait until the services are published, so it must warn before.
 void check_published_sizes(Loaded& loaded) {
-  std::size_t bytes = 0;
   for (const ServiceDefinition& service : all_services(loaded.config)) {
     const std::string subject = "the service \"" + service.instance.id + "\"";
     if (const auto error = fault_of(service.instance)) {
       loaded.warnings.push_back(subject + " is always critical: " + describe(*error));
-      continue;
-    }
-    ServiceInstance published = service.instance;
-    for (const CheckDefinition& check : service.checks) {
-      const std::string name = check.name.empty() ? "Service '" + published.service + "' check" : check.name;
-      published.checks.push_back({check.id, name, name_of(check.kind), Health::critical, check.notes});
-    }
-    if (const auto error = fault_of(published)) {
+    } else if (const auto excess = fault_of(least_published(service))) {
       loaded.warnings.push_back(
           subject +
           " is published with its health, but without the notes of its checks, or else without their list: " +
-          error->cause);
-      published.checks.clear();
+          excess->cause);
     }
-    bytes += catalogue::encode_facts(published).size() + catalogue::encode_health(published).size();
   }
+  const std::size_t bytes = published_bytes(loaded.config);
   if (const std::size_t most = loaded.config.node.state.node_bytes_max; bytes > most)
     loaded.warnings.push_back(
         "the services take over " + std::to_string(bytes) + " bytes, and only " + std::to_string(most) +
@@ -146,6 +159,7 @@ void check_services(Loaded& loaded) {
   const AgentConfig& config = loaded.config;
   if (!config.service_files.empty()) load_service_files(loaded);
   if (config.dns) check_dns_names(loaded);
+  maybe_drop_notes_of_files(loaded);
   check_published_sizes(loaded);
   if (config.data_dir.empty() && std::ranges::count(config.critical_machine_checks, "disk") != 0)
     loaded.warnings.emplace_back(

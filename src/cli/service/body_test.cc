@@ -64,7 +64,7 @@ TEST(ServiceBody, files_are_read_as_consuls_clients_write_them) {
   EXPECT_THAT(in_file("{"), HasSubstr("the file is "));
   EXPECT_THAT(in_file("[7]"), HasSubstr("no service"));
   EXPECT_THAT(in_file(R"({"port":80})"), HasSubstr("no name"));
-  EXPECT_THAT(in_file(R"({"services":[]})"), HasSubstr("no name"));
+  EXPECT_THAT(read_service_file(R"({"services":[]})").value().warnings.at(0), HasSubstr("nothing is registered"));
 }
 
 TEST(ServiceBody, mistakes_in_a_file_are_refused_and_keys_of_consul_are_ignored) {
@@ -89,7 +89,8 @@ TEST(ServiceBody, a_check_without_its_service_is_skipped_with_a_warning) {
   const auto read = read_service_file(
       R"({"service":{"name":"web"},"checks":[{"id":"a","ttl":"1s"},{"id":"b","ttl":"1s","service_id":"db"}]})");
   EXPECT_THAT(read.value().warnings, testing::ElementsAre(HasSubstr("whole machine"), HasSubstr("do not define")));
-  EXPECT_THAT(in_file(R"({"check":{"id":"c","ttl":"1s"}})"), HasSubstr("whole machine"));
+  EXPECT_THAT(read_service_file(R"({"check":{"id":"c","ttl":"1s"}})").value().warnings.at(0),
+              HasSubstr("whole machine"));
 }
 
 TEST(ServiceBody, what_differs_from_an_agent_that_reads_the_file_gets_a_warning) {

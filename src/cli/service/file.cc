@@ -2,31 +2,47 @@
 
 #include <algorithm>
 
-#include "agent/checks/saved_services.h"
+#include "agent/config/published_size.h"
 #include "agent/config/service_files.h"
 
 namespace hearsay::cli {
 namespace {
 
+namespace json = boost::json;
+
 constexpr const char* kUseServiceFiles = "let the agent read the file, with the setting service_files";
 
-agent::CheckDefinition make_failing_check(const std::string& id, std::string reason) {
-  agent::CheckDefinition check;
-  check.id = std::string(agent::kUnusableCheckId) + id;
-  check.name = "Definition";
-  check.notes = std::move(reason);
-  return check;
+json::object body_of(const agent::ServiceDefinition& service) {
+  json::object body = agent::definition_view(service);
+  body["id"] = service.instance.id;
+  return body;
 }
 
-void replace_unusable_values(agent::ServiceDefinition& service, std::vector<std::string>& warnings) {
-  for (agent::CheckDefinition& check : service.checks) {
-    if (agent::is_placeholder(check)) check = make_failing_check(check.id, check.notes);
-  }
-  // Reading the file has checked everything but the address.
+// Which limit of a registration it exceeds. Consul's files have no such limits.
+std::optional<Error> excess_of(const agent::ServiceDefinition& service) {
+  if (const auto read = agent::read_service(body_of(service), agent::Source::api); !read) return read.error();
+  return fault_of(agent::least_published(service));
+}
+
+// One service that the agent would refuse must not keep the others from being registered.
+void make_acceptable(agent::ServiceDefinition& service, std::vector<std::string>& warnings) {
+  const std::string& id = service.instance.id;
+  const std::string subject = "the service \"" + id + "\"";
+  const auto make_critical = [&](const std::string& part, const Error& reason) {
+    warnings.push_back(subject + " is always critical: " + describe(reason));
+    service.checks.push_back(agent::make_unusable_check("_definition:" + id + ":" + part, "Definition", reason));
+  };
+  // Reading the file has checked everything but the address and the sizes.
   if (const auto error = fault_of(service.instance)) {
-    warnings.push_back("the service \"" + service.instance.id + "\" is always critical: " + describe(*error));
     service.instance.address.clear();
-    service.checks.push_back(make_failing_check("address:" + service.instance.id, describe(*error)));
+    make_critical("address", *error);
+  }
+  if (excess_of(service) && agent::drop_notes(service))
+    warnings.push_back(subject + " is too large with the notes of its checks, so they are left out");
+  if (const auto excess = excess_of(service)) {
+    service.checks.clear();
+    make_critical("size", {excess->code, excess->cause, kUseServiceFiles});
+    if (excess_of(service)) service.instance.tags.clear();
   }
 }
 
@@ -45,10 +61,8 @@ std::vector<std::string> describe_skipped_checks(const agent::ServiceFiles& file
 Result<Registrations> as_registrations(Result<agent::ServiceFiles> files) {
   if (!files) return Failure(files.error());
   Registrations registrations{{}, files->warnings};
-  for (const std::string& skipped : describe_skipped_checks(*files)) {
-    if (files->services.empty()) return fail(Errc::invalid_argument, skipped, kUseServiceFiles);
+  for (const std::string& skipped : describe_skipped_checks(*files))
     registrations.warnings.push_back(skipped + "; " + kUseServiceFiles);
-  }
   for (agent::ServiceDefinition& service : files->services) {
     if (std::ranges::count(service.checks, agent::CheckDefinition::Kind::command, &agent::CheckDefinition::kind) !=
         0) {
@@ -58,10 +72,14 @@ Result<Registrations> as_registrations(Result<agent::ServiceFiles> files) {
                       "the network",
                   kUseServiceFiles);
     }
-    replace_unusable_values(service, registrations.warnings);
-    registrations.bodies.push_back(agent::definition_view(service));
-    registrations.bodies.back()["id"] = service.instance.id;
+    make_acceptable(service, registrations.warnings);
+    registrations.bodies.push_back(body_of(service));
+    agent::drop_notes(service);
+    registrations.without_notes.push_back(body_of(service));
   }
+  if (registrations.bodies.empty())
+    registrations.warnings.emplace_back(
+        "no service is defined, so nothing is registered; in a directory, only *.json and *.hcl are read");
   return registrations;
 }
 
@@ -72,11 +90,7 @@ Result<Registrations> read_service_file(std::string_view text) {
 }
 
 Result<Registrations> read_service_path(const std::string& path) {
-  auto found = as_registrations(agent::read_service_files(path, agent::FilesFor::command));
-  if (found && found->bodies.empty())
-    return fail(Errc::invalid_argument, "no file in " + path + " defines a service",
-                "only *.json and *.hcl are read");
-  return found;
+  return as_registrations(agent::read_service_files(path, agent::FilesFor::command));
 }
 
 }  // namespace hearsay::cli

@@ -11,8 +11,9 @@
 namespace hearsay::cli {
 
 struct Registrations {
-  std::vector<boost::json::object> bodies;  // each has an "id"
-  std::vector<std::string> warnings{};      // about parts that have no effect
+  std::vector<boost::json::object> bodies;           // each has an "id"
+  std::vector<std::string> warnings{};               // about parts that have no effect
+  std::vector<boost::json::object> without_notes{};  // the bodies of a file, for an agent that has no room for them
 };
 
 // The text is {"Name": ...}, or has "service" or "services". Errors: invalid_argument.

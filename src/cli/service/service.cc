@@ -85,6 +85,28 @@ void print_registered(const api::LocalInstance& instance, Terminal& terminal) {
     terminal.err("warning: " + printable(warning) + "\n");
 }
 
+// `printed` counts the services that were shown, so that a second attempt does not show them again.
+Result<void> register_all(const ApiClient& client, const std::vector<json::object>& bodies,
+                          const ServiceOptions& options, Terminal& terminal, std::size_t& printed) {
+  for (std::size_t place = 0; place < bodies.size(); ++place) {
+    const std::string id = api::from_json<api::InstanceId>(bodies[place]).id;
+    const auto answer = client.call(api::kRegisterInstance, {id, {{bodies[place]}}});
+    if (!answer) {
+      Error error = answer.error();
+      if (bodies.size() > 1) error.cause = "stopped at the service \"" + printable(id) + "\": " + error.cause;
+      return Failure(error);
+    }
+    if (place < printed) continue;
+    ++printed;
+    if (options.json) {
+      print_json(terminal, answer->json);
+    } else {
+      print_registered(*answer, terminal);
+    }
+  }
+  return {};
+}
+
 int run_service_register(const ApiClient& client, const ServiceOptions& options, Terminal& terminal) {
   const char* command = "service register";
   if (options.words.name.empty() == options.file.empty()) {
@@ -100,22 +122,16 @@ int run_service_register(const ApiClient& client, const ServiceOptions& options,
     terminal.err(
         "warning: options such as --port and --tag have no effect with --file; write them into the file\n");
   for (const std::string& warning : found->warnings) terminal.err("warning: " + printable(warning) + "\n");
-  for (const json::object& body : found->bodies) {
-    const auto answer = client.call(api::kRegisterInstance, {api::from_json<api::InstanceId>(body).id, {{body}}});
-    if (!answer) {
-      Error error = answer.error();
-      if (found->bodies.size() > 1)
-        error.cause = "stopped at the service \"" + printable(api::from_json<api::InstanceId>(body).id) +
-                      "\": " + error.cause;
-      return report(terminal, command, error);
-    }
-    if (options.json) {
-      print_json(terminal, answer->json);
-    } else {
-      print_registered(*answer, terminal);
-    }
+  std::size_t printed = 0;
+  Result<void> done = register_all(client, found->bodies, options, terminal, printed);
+  const bool has_notes = !options.file.empty() && found->without_notes != found->bodies;
+  if (!done && done.error().code == Errc::too_large && has_notes) {
+    terminal.err(
+        "warning: the notes of all checks are left out to make room for the services; to keep them, "
+        "raise state.node_bytes_max on all members\n");
+    done = register_all(client, found->without_notes, options, terminal, printed);
   }
-  return kDone;
+  return done ? kDone : report(terminal, command, done.error());
 }
 
 void declare_service_deregister(CLI::App& app, ServiceOptions& options) {

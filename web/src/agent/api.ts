@@ -103,6 +103,7 @@ export interface CheckDefinition {
   alias_service?: string;
   alias_node?: string;
   run?: string[];
+  unusable?: boolean;
   method?: string;
   header?: Record<string, unknown>;
   body?: string;
