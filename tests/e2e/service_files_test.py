@@ -341,10 +341,10 @@ def test_the_id_of_a_check_does_not_make_it_unusable(cluster):
 
 def test_a_file_without_a_service_causes_a_warning_and_a_misspelled_one_an_error(cluster):
     agent, file = cluster.hearsay("n1").start(), cluster.directory / "web.hcl"
-    for text in ("", "# none\n", "{}", "services = []", 'datacenter = "dc1"', 'check { id = "disk" ttl = "1h" }'):
+    for text in ("", "# none\n", "{}", "services = []", 'node_name = "a" server = true cache { a = 1 }', 'check { id = "disk" ttl = "1h" }'):
         file.write_text(text)
         assert "nothing is registered" in agent.ask("service", "register", "--file", str(file)).stderr
-    for text in ('servce { name = "web" }', "port = 80", "services = 3"):
+    for text in ('servce { name = "web" }', '{"nmae": "web"}', "port = 80", "services = 3"):
         file.write_text(text)
         assert agent.ask("service", "register", "--file", str(file), check=False).returncode == 2
 
@@ -365,8 +365,25 @@ def test_notes_give_way_if_the_services_of_a_file_do_not_fit(cluster):
     check = {"ttl": "1h", "status": "passing", "notes": "n" * 30_000}
     file.write_text(json.dumps({"services": [{"name": "web", "id": name, "check": check} for name in names]}))
     reader = configure(cluster.hearsay("n1"), f'service_files = "{file}"').start()
-    reader.says("the notes of all checks are left out")
+    reader.says("the notes of their checks are left out")
     other = cluster.hearsay("n2").start()
-    done = other.ask("service", "register", "--file", str(file))
-    assert "the notes of all checks are left out" in done.stderr and done.stdout.count("is registered") == 60
+    for _ in range(2):
+        done = other.ask("service", "register", "--file", str(file))
+        assert "the notes of these checks are left out" in done.stderr and done.stdout.count("is registered") == 60
     all_find([reader, other], names)
+
+
+def test_configured_and_registered_services_are_all_found_if_only_their_notes_do_not_fit(cluster):
+    check = {"ttl": "1h", "status": "passing", "notes": "n" * 30_000}
+    names = [f"web{number}" for number in range(50)]
+    file = cluster.directory / "web.json"
+    file.write_text("{}")
+    agent = configure(cluster.hearsay("n1", "--data-dir", cluster.directory / "data"), f'service_files = "{file}"').start()
+    for name in names[:25]:
+        agent.api("PUT", f"/v1/instances/{name}", {"name": "web", "check": check})
+    file.write_text(json.dumps({"services": [{"name": "web", "id": name, "check": check} for name in names[25:]]}))
+    agent.api("POST", "/v1/reload")
+    agent.says("the notes of their checks are no longer published")
+    all_find([agent], set(names))
+    agent.end(signal.SIGTERM)
+    all_find([agent.start()], set(names))

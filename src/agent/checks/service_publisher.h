@@ -30,7 +30,7 @@ class ServicePublisher : public std::enable_shared_from_this<ServicePublisher> {
     told_.try_emplace("");
   }
 
-  void publish(const ServiceInstance& instance);
+  void publish(const ServiceInstance& whole);
   // The same, but the caller learns the result, and an error is not logged. REQUIRES: nothing else is published
   // with this id until `done` is called.
   void try_to_publish(const ServiceInstance& instance, Done done);
@@ -40,9 +40,13 @@ class ServicePublisher : public std::enable_shared_from_this<ServicePublisher> {
   struct SentInstance {
     ServiceInstance instance;
     std::uint64_t number = 0;
+    bool is_tentative = false;  // it comes from try_to_publish(), and may never enter the table
     bool was_refused = false;
   };
-  void send(const ServiceInstance& instance, Done done);
+  ServiceInstance as_sent(ServiceInstance instance) const;
+  // False: there are none.
+  bool leave_out_notes();
+  void send(const ServiceInstance& instance, Done done, bool is_tentative = false);
   void deregister(const std::string& id);
   void write_health();
   void log_refused(const std::string& what, const Error& error);
@@ -54,6 +58,7 @@ class ServicePublisher : public std::enable_shared_from_this<ServicePublisher> {
   std::uint64_t numbers_ = 0;
   Health health_ = Health::passing;
   std::optional<Health> told_health_;  // none: the key is not ours
+  bool leaves_out_notes_ = false;
   bool writes_health_ = false;
   Done health_done_;  // null: nobody waits for it
   std::string logged_;

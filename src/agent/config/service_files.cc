@@ -15,6 +15,7 @@
 #include "agent/config/hcl.h"
 #include "base/ascii.h"
 #include "base/listed.h"
+#include "base/words.h"
 #include "runtime/disk/file.h"
 #include "runtime/disk/json.h"
 
@@ -88,18 +89,24 @@ std::optional<json::object> with_checks_in_order_of_consul(const json::object& s
   return ordered;
 }
 
-// Tells a service with a mistake from a file that has none, such as one with the settings of Consul's agent.
+// The key that was probably meant; empty: none.
+std::string_view meant_key(const std::string& key, const json::value& value) {
+  static constexpr std::string_view kOfTables[] = {"service", "services", "check", "checks"};
+  static constexpr std::string_view kOfTexts[] = {"name"};
+  const std::string_view meant =
+      value.is_structured() ? base::closest(key, kOfTables) : base::closest(key, kOfTexts);
+  // Similar words of another length are settings, such as `node_name`.
+  const bool is_as_long = key.size() <= meant.size() + 1 && meant.size() <= key.size() + 1;
+  return is_as_long && meant != key ? meant : std::string_view();
+}
+
+// Tells a service without a name from a file that has none, such as one with the settings of Consul's agent.
 bool resembles_service(const json::object& file) {
   static constexpr std::string_view kKeysOfServices[] = {"id", "port", "address", "tags", "meta"};
-  const auto has_name = [](const json::value& table) {
-    return table.is_object() && ObjectReader(table.get_object(), Source::consul_file).has("name");
-  };
   return std::ranges::any_of(file, [&](const auto& entry) {
     const std::string key = base::lower_case(entry.key());
     if (key == "service" || key == "services") return !entry.value().is_structured() && !entry.value().is_null();
-    const bool may_be_misspelled = key.starts_with('s') && key != "segments";
-    return std::ranges::count(kKeysOfServices, key) > 0 ||
-           (may_be_misspelled && std::ranges::any_of(tables_in(entry.value()), has_name));
+    return std::ranges::count(kKeysOfServices, key) > 0;
   });
 }
 
@@ -149,6 +156,7 @@ class ServiceFileReader {
     json::array services;
     json::array checks;
     std::vector<std::string> others;
+    std::string hint;
     bool has_name = false;
     for (const auto& [key, value] : *object) {
       const std::string name = base::lower_case(key);
@@ -159,17 +167,22 @@ class ServiceFileReader {
         add_tables(checks, name == "checks", value);
       } else {
         others.emplace_back(key);
+        if (const std::string_view meant = meant_key(name, value); !meant.empty())
+          hint = "did you mean \"" + std::string(meant) + "\" instead of \"" + std::string(key) + "\"?";
       }
     }
     // Consul's configuration entries, such as service-defaults, have a name and a kind.
     has_name = has_name && !ObjectReader(*object, Source::consul_file).has("kind");
     const bool lacks_name = checks.empty() && !is_in_directory && resembles_service(*object);
     if (services.empty() && (has_name || lacks_name)) return add_service(file);
+    if (services.empty() && checks.empty() && !is_in_directory && !hint.empty())
+      return fail(Errc::invalid_argument, "the file describes no service", hint);
     for (const json::value& check : checks) {
       if (auto added = add_separate_check(check); !added) return added;
     }
     if (!others.empty())
-      found_.warnings.push_back(place_ + "these keys define no service, and are skipped: " + base::listed(others));
+      found_.warnings.push_back(place_ + "these keys define no service, and are skipped: " + base::listed(others) +
+                                (hint.empty() ? "" : "; " + hint));
     for (const json::value& service : services) {
       if (auto added = add_service(service); !added) return added;
     }

@@ -93,9 +93,9 @@ void load_service_files(Loaded& loaded) {
   for (CheckDefinition& check : files->member_checks) config.checks_of_files.emplace_back("", std::move(check));
 }
 
-std::size_t published_bytes(const AgentConfig& config) {
+std::size_t published_bytes(const std::vector<ServiceDefinition>& services) {
   std::size_t bytes = 0;
-  for (const ServiceDefinition& service : all_services(config)) {
+  for (const ServiceDefinition& service : services) {
     if (fault_of(service.instance)) continue;
     ServiceInstance published = least_published(service);
     if (fault_of(published)) published.checks.clear();
@@ -104,19 +104,10 @@ std::size_t published_bytes(const AgentConfig& config) {
   return bytes;
 }
 
-void maybe_drop_notes_of_files(Loaded& loaded) {
-  if (published_bytes(loaded.config) <= loaded.config.node.state.node_bytes_max) return;
-  bool had_notes = false;
-  for (ServiceDefinition& service : loaded.config.services_of_files) had_notes = drop_notes(service) || had_notes;
-  if (had_notes)
-    loaded.warnings.push_back(loaded.config.service_files +
-                              ": the notes of all checks are left out to make room for the services; to keep them, "
-                              "raise state.node_bytes_max on all members");
-}
-
 // A reload does not wait until the services are published, so it must warn before.
 void check_published_sizes(Loaded& loaded) {
-  for (const ServiceDefinition& service : all_services(loaded.config)) {
+  std::vector<ServiceDefinition> services = all_services(loaded.config);
+  for (const ServiceDefinition& service : services) {
     const std::string subject = "the service \"" + service.instance.id + "\"";
     if (const auto error = fault_of(service.instance)) {
       loaded.warnings.push_back(subject + " is always critical: " + describe(*error));
@@ -127,11 +118,15 @@ void check_published_sizes(Loaded& loaded) {
           excess->cause);
     }
   }
-  const std::size_t bytes = published_bytes(loaded.config);
-  if (const std::size_t most = loaded.config.node.state.node_bytes_max; bytes > most)
-    loaded.warnings.push_back(
-        "the services take over " + std::to_string(bytes) + " bytes, and only " + std::to_string(most) +
-        " are published, so some will not be found; raise state.node_bytes_max on all members");
+  const std::size_t bytes = published_bytes(services);
+  const std::size_t most = loaded.config.node.state.node_bytes_max;
+  if (bytes <= most) return;
+  std::ranges::for_each(services, drop_notes);
+  const char* effect =
+      published_bytes(services) > most ? "some will not be found" : "the notes of their checks are left out";
+  loaded.warnings.push_back("the services take over " + std::to_string(bytes) + " bytes, and only " +
+                            std::to_string(most) + " are published, so " + effect +
+                            "; raise state.node_bytes_max on all members");
 }
 
 void check_dns_names(Loaded& loaded) {
@@ -159,7 +154,6 @@ void check_services(Loaded& loaded) {
   const AgentConfig& config = loaded.config;
   if (!config.service_files.empty()) load_service_files(loaded);
   if (config.dns) check_dns_names(loaded);
-  maybe_drop_notes_of_files(loaded);
   check_published_sizes(loaded);
   if (config.data_dir.empty() && std::ranges::count(config.critical_machine_checks, "disk") != 0)
     loaded.warnings.emplace_back(

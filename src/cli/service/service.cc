@@ -126,10 +126,10 @@ int run_service_register(const ApiClient& client, const ServiceOptions& options,
   Result<void> done = register_all(client, found->bodies, options, terminal, printed);
   const bool has_notes = !options.file.empty() && found->without_notes != found->bodies;
   if (!done && done.error().code == Errc::too_large && has_notes) {
-    terminal.err(
-        "warning: the notes of all checks are left out to make room for the services; to keep them, "
-        "raise state.node_bytes_max on all members\n");
     done = register_all(client, found->without_notes, options, terminal, printed);
+    terminal.err(
+        "warning: the notes of these checks are left out to make room for the services; to keep them, "
+        "raise state.node_bytes_max on all members\n");
   }
   return done ? kDone : report(terminal, command, done.error());
 }
