@@ -51,7 +51,7 @@ class ServiceRegistry {
   // Service::copy_from for all services, one after the other. The result is that of the least successful one.
   virtual Copy copy_from(component::Context& /*context*/, MemberId /*peer*/) { return Copy::complete; }
   virtual void forget_copies() {}
-  // Has this member probed at once, which shows whether it runs hearsay.
+  // Has this member probed at once, which shows whether it is up, and runs hearsay.
   virtual void request_probe(MemberId /*member*/) {}
   // What another service knows (Node::read).
   virtual std::any read(const std::any& question, Time now) const = 0;

@@ -237,6 +237,12 @@ void HeartbeatProtocol::on_reply(Context& context, CallId call, const Reply& rep
   if (const auto* resolved = std::get_if<Resolved>(&reply)) join_.on_reply(context, call, *resolved);
 }
 
+void HeartbeatProtocol::after_outcome(Context& context) {
+  const MemberId member = shared_.services.take_requested_probe();
+  if (member.valid() && context.members.contains(member))
+    heartbeats_.ask(context, member, context.members.address(member));
+}
+
 void HeartbeatProtocol::on_outcome(Context& context, const component::Outcome& outcome) {
   exchange_.on_outcome(context, outcome);
   catch_up_.on_outcome(context, outcome);

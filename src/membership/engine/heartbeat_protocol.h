@@ -43,6 +43,7 @@ class HeartbeatProtocol final : public MembershipProtocol {
   }
   void on_reply(Context& context, CallId call, const Reply& reply) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
+  void after_outcome(Context& context) override;
   void on_known(Context& context, MemberId member) override { heartbeats_.on_known(context, member); }
   void on_pause(Context& context, Duration length) override {
     heartbeats_.on_pause(context.now.steady, length);

@@ -77,6 +77,8 @@ class MembershipProtocol {
   virtual void on_pause(Context& context, Duration length) = 0;
   virtual void on_time(Context& context, const Drain& drain) = 0;
   virtual Time next_deadline() const = 0;
+  // All components have heard of an outcome.
+  virtual void after_outcome(Context& /*context*/) {}
   // An input has been processed, and its actions are complete.
   virtual void on_input_end(const Context& /*context*/) {}
   // Why this node has to stop; empty if it can go on.

@@ -172,6 +172,7 @@ void Router::offer_to_components(Context& context, const component::Outcome& out
   key_rounds_.on_outcome(context, outcome);
   crash_->on_outcome(context, outcome);
   if (zones_) zones_->on_outcome(context, outcome);
+  protocol_->after_outcome(context);
 }
 
 void Router::recall(Context& context, std::span<const Member> known) {

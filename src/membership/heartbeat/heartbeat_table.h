@@ -140,7 +140,7 @@ class HeartbeatTable {
   // to join from there, so we warn if it does not answer.
   void check_newcomer(component::Context& context, std::string_view name, const Address& address,
                       const Address& joins_from = {});
-  // Asks a member that is down for an echo. Like the functions below, at most once per interval.
+  // Asks a member for an echo. Like the functions below, at most once per interval.
   void ask(component::Context& context, MemberId id, const Address& there);
   // Sends a member what we hold of it, so that it begins a generation above that.
   void tell_owner(component::Context& context, MemberId id, const Address& there);

@@ -18,6 +18,8 @@ using component::Outcome;
 
 namespace {
 
+constexpr Duration kDirectAnswerWait = std::chrono::milliseconds(250);
+
 std::string facts_key(std::string_view id) { return std::string(kFactsPrefix) + std::string(id); }
 std::string health_key(std::string_view id) { return std::string(kHealthPrefix) + std::string(id); }
 
@@ -63,6 +65,17 @@ bool only_reports(const std::vector<CheckResult>& before, const std::vector<Chec
   });
 }
 
+// Without a new result, longer notes are a change of the definition.
+bool only_adds_notes(const std::vector<CheckResult>& before, const std::vector<CheckResult>& after) {
+  const auto has_same_result = [](const CheckResult& old, const CheckResult& check) {
+    return old.id == check.id && old.health == check.health;
+  };
+  const auto needs_no_room = [](const CheckResult& old, const CheckResult& check) {
+    return check.kind == kMaintenanceCheck || check.kind == kProcessCheck || check.notes.size() <= old.notes.size();
+  };
+  return std::ranges::equal(before, after, has_same_result) && !std::ranges::equal(before, after, needs_no_room);
+}
+
 // With heartbeats, the excuse may come long before the suspicion.
 bool shows_pause(const component::Context& context, const Outcome& outcome) {
   if (outcome.what == MemberChange::What::excused)
@@ -70,6 +83,12 @@ bool shows_pause(const component::Context& context, const Outcome& outcome) {
   if (outcome.what != MemberChange::What::suspected) return false;
   const auto excuse = context.members.describe(outcome.member).excuse;
   return excuse && !excuse->restarts;
+}
+
+// With heartbeats, others pass on the start of a member for several rounds, in which it may crash again.
+bool may_be_outdated(const component::Context& context, const Outcome& outcome) {
+  return context.config.family == Family::heartbeat && outcome.claim->evidence.source == Evidence::Source::gossip &&
+         context.now.steady - context.members.row(outcome.member).last_contact >= context.config.heartbeat.interval;
 }
 
 // Adds the check that the agent of the instance would add if it ran.
@@ -100,8 +119,9 @@ void Catalogue::on_command(Context& context, CommandId id, const RegisterService
   const std::string key = catalogue::key_of_id(instance.id);
   const std::string facts = catalogue::encode_facts(instance);
   const auto before = index_.find(self_, key);
-  const bool is_urgent =
-      before && catalogue::encode_facts(*before) == facts && only_reports(before->checks, instance.checks);
+  const bool is_urgent = before && catalogue::encode_facts(*before) == facts &&
+                         only_reports(before->checks, instance.checks) &&
+                         (before->health != instance.health || !only_adds_notes(before->checks, instance.checks));
   // What has not changed gets no new version, and is not sent.
   const std::vector<StateWrite> writes{{facts_key(key), facts},
                                        {health_key(key), catalogue::encode_health(instance)}};
@@ -316,7 +336,12 @@ void Catalogue::on_accepted(Context& context, const Outcome& outcome) {
     ended_runs_.try_emplace(std::string(member), run_tag_of(context.members, outcome.member));
   } else if (const auto doubt = doubts_.find(member); is_alive && doubt != doubts_.end()) {
     if (outcome.raised) doubt->second.awaits_new_run = false;
-    if (doubt->second.cause != Doubt::Cause::returned) doubts_.erase(doubt);
+    if (doubt->second.cause == Doubt::Cause::refused && may_be_outdated(context, outcome)) {
+      doubt->second = {Doubt::Cause::refused, context.now.steady, context.after(kDirectAnswerWait)};
+      registry_->request_probe(outcome.member);
+    } else if (doubt->second.cause != Doubt::Cause::returned) {
+      doubts_.erase(doubt);
+    }
   }
   review(context, outcome.member);
 }
