@@ -144,8 +144,9 @@ std::string rollout_remarks(const api::Rollout& rollout) {
     text +=
         "skip only members that are gone: if this agent is the one that is cut off, the others continue by "
         "themselves\n";
+  const bool may_be_cause = is_taken_back(rollout) || rollout.cause == name_of(Rollout::Cause::member_silent);
   if (const auto awaited = members_awaited(rollout); !awaited.empty())
-    text += std::string(is_taken_back(rollout) ? "if the version is not the cause, " : "") +
+    text += std::string(may_be_cause ? "if the version is not the cause, " : "") +
             (awaited.size() == 1 ? "to continue without it" : "to continue without them, for each") +
             ": hearsay rollout skip " + prefix + " " + printable(awaited[0]) + "\n";
   if (is_taken_back(rollout) && !rollout.restored_in_part)
