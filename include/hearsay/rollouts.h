@@ -191,22 +191,26 @@ struct RolloutFigures {
   std::map<Rollout::Cause, std::uint32_t> blocked_by{};
 };
 
+// Begins the keys of the state under which participants publish their reports.
+inline constexpr std::string_view kRolloutReportPrefix = "_rollout:";
+
 // For drivers that save a node's state (Host does). After a restart, a node needs these members to tell whether it
 // is cut off from most of those that take part.
-struct EphemeralParticipant {
+struct RolloutParticipant {
   std::string prefix;
   std::string name;
   WallTime last_up{};
-  bool operator==(const EphemeralParticipant&) const = default;
+  bool ends_list = false;  // with those before it, these are all members that count for the prefix
+  bool operator==(const RolloutParticipant&) const = default;
 };
-struct ReadEphemeralParticipants {
+struct ReadRolloutParticipants {
   static constexpr bool kIsQuestion = true;
-  using Answer = std::vector<EphemeralParticipant>;
+  using Answer = std::vector<RolloutParticipant>;
   WallTime now{};
 };
-struct ResumeEphemeralParticipants {
+struct ResumeRolloutParticipants {
   struct Answer {};
-  std::vector<EphemeralParticipant> participants;
+  std::vector<RolloutParticipant> participants;
 };
 
 }  // namespace hearsay

@@ -39,12 +39,18 @@ std::vector<const Member*> likeliest_first(const std::vector<Member>& members) {
   return ordered;
 }
 
-// Beyond the limit, each prefix keeps its share.
-std::vector<EphemeralParticipant> participants_to_keep(std::vector<EphemeralParticipant> all) {
+bool is_new_participant(const StateChanged& change, const std::vector<RolloutParticipant>& saved) {
+  const auto is_report = [](const std::string& key) { return key.starts_with(kRolloutReportPrefix); };
+  return saved.size() < kSavedParticipantsMax && std::ranges::any_of(change.keys, is_report) &&
+         std::ranges::count(saved, change.member, &RolloutParticipant::name) == 0;
+}
+
+// Beyond the limit, each prefix keeps its share. A list that is cut loses the entry that ends it.
+std::vector<RolloutParticipant> participants_to_keep(std::vector<RolloutParticipant> all) {
   if (all.size() <= kSavedParticipantsMax) return all;
-  std::map<std::string, std::vector<EphemeralParticipant>> by_prefix;
-  for (const EphemeralParticipant& participant : all) by_prefix[participant.prefix].push_back(participant);
-  std::vector<EphemeralParticipant> kept;
+  std::map<std::string, std::vector<RolloutParticipant>> by_prefix;
+  for (const RolloutParticipant& participant : all) by_prefix[participant.prefix].push_back(participant);
+  std::vector<RolloutParticipant> kept;
   for (std::size_t turn = 0; kept.size() < kSavedParticipantsMax; ++turn) {
     for (const auto& [prefix, participants] : by_prefix) {
       if (turn < participants.size()) kept.push_back(participants[turn]);
@@ -134,7 +140,7 @@ std::vector<Command> Keeper::begin(Time now) {
   if (has_left_) commands.emplace_back(Ask(CommandId{}, SkipMissedEvents{}));
   if (saved_.overflows) commands.emplace_back(Ask(CommandId{}, ResumeKvOverflow{}));
   if (!saved_.participants.empty())
-    commands.emplace_back(Ask(CommandId{}, ResumeEphemeralParticipants{saved_.participants}));
+    commands.emplace_back(Ask(CommandId{}, ResumeRolloutParticipants{saved_.participants}));
   return commands;
 }
 
@@ -157,6 +163,7 @@ bool Keeper::on_notice(Time now, const Notice& notice) {
   if (notice.as<UserEvent>() != nullptr || notice.as<QueryAsked>() != nullptr) save_by(now + kSaveDelay);
   const auto* changed = notice.as<StateChanged>();
   if (changed != nullptr && changed->member == saved_.name && changed->generation > saved_.generation) save_by(now);
+  if (changed != nullptr && is_new_participant(*changed, saved_.participants)) save_by(now + kSaveDelay);
   latest_ = now;
   const bool passes = handled_.admit(notice);
   if (handled_.wants_write()) save_by(now);
@@ -248,7 +255,7 @@ std::optional<SavedState> Keeper::take(Time now, const Node& node) {
   state.is_incomplete = !was_complete_ && node.read(ReadCopyState{}) != CopyState::complete;
   state.overflows = node.read(ReadKvOverflow{});
   state.participants =
-      participants_to_keep(node.read(ReadEphemeralParticipants{noticed_.wall + (now - noticed_.steady)}));
+      participants_to_keep(node.read(ReadRolloutParticipants{noticed_.wall + (now - noticed_.steady)}));
   state.tags = tags_;
   state.peers = peers_to_keep(info, members);
   gone_.clear();

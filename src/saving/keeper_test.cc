@@ -48,13 +48,13 @@ TEST(SavedParticipants, a_large_prefix_does_not_push_out_a_small_one) {
   Config config;
   config.name = "n1";
   link.add(config, 1);
-  std::vector<EphemeralParticipant> all{{"db/", "zebra", WallTime::max()}};
+  std::vector<RolloutParticipant> all{{"db/", "zebra", WallTime::max()}};
   for (int i = 0; i < 3000; ++i) all.push_back({"web/", "w" + std::to_string(i), WallTime::max()});
-  link.command(0, Ask(CommandId{}, ResumeEphemeralParticipants{all}));
+  link.command(0, Ask(CommandId{}, ResumeRolloutParticipants{all}));
   const auto saved = Keeper(std::nullopt, config, true, base::Rng(1)).take(link.steady, link.node(0));
   ASSERT_TRUE(saved);
   EXPECT_EQ(saved->participants.size(), kSavedParticipantsMax);
-  EXPECT_EQ(std::ranges::count(saved->participants, "db/", &EphemeralParticipant::prefix), 1);
+  EXPECT_EQ(std::ranges::count(saved->participants, "db/", &RolloutParticipant::prefix), 1);
 }
 
 }  // namespace

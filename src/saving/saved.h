@@ -61,7 +61,7 @@ struct SavedState {
   std::optional<SavedEvents> events{};  // none: written by an earlier version
   bool is_incomplete = false;  // no run has finished its first copy of the cluster's data (hearsay/readiness.h)
   bool overflows = false;      // it lacked keys for which there was no room (ReadKvOverflow)
-  std::vector<EphemeralParticipant> participants{};  // of rollouts
+  std::vector<RolloutParticipant> participants{};  // of rollouts
   bool operator==(const SavedState&) const = default;
 };
 

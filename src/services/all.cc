@@ -80,9 +80,8 @@ constexpr Entry kAll[] = {
           JoinByInvitation, Certify, Revoke, ChangeOwner, WatchIdentityChange, ReadIdentities, ReadIdentityRecords,
           UseInvitation, ListOwnIdentityChanges, ReadIdentityFile, IdentitySaved, identity::UnknownDigest,
           identity::StartIdentities>("identity", {HearsayType::identity_news, HearsayType::identity_coming_role}),
-    entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion,
-          ReadEphemeralParticipants, ResumeEphemeralParticipants>(
-        "rollouts", {HearsayType::rollout_departures, HearsayType::rollout_departures}),
+    entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion, ReadRolloutParticipants,
+          ResumeRolloutParticipants>("rollouts", {HearsayType::rollout_departures, HearsayType::rollout_census}),
     entry<Readiness, AwaitReady, ReadCopyState, HasFirstCopy>("readiness", {}),
 };
 

@@ -278,12 +278,15 @@ struct Words {
         return serf(body);
       case HearsayType::rollout_departures:
         return told(decode_rollout_departures(body));
+      case HearsayType::rollout_census:
+        return told(decode_rollout_census(body));
       case HearsayType::tally:
         return told(decode_aggregation(body));
       default:
         return false;
     }
   }
+  void tell(const RolloutCensus& m) { line.word("rollout-census").number("members=", m.members.size()); }
   void tell(const RolloutDepartures& m) { line.word("rollout-departures").number("members=", m.members.size()); }
   void tell(const StateHash& m) {
     line.word("state-hash").name("", m.sender);

@@ -22,4 +22,25 @@ Decoded<RolloutDepartures> decode_rollout_departures(ByteView body) {
   return in.result(std::move(message));
 }
 
+void encode(ByteWriter& out, const RolloutCensus& message) {
+  begin_hearsay(out, HearsayType::rollout_census);
+  write_name(out, message.key);
+  out.u8(static_cast<std::uint8_t>(message.coverage));
+  out.u16(static_cast<std::uint16_t>(message.members.size()));
+  for (const auto& member : message.members) {
+    write_name(out, member.name);
+    out.u32(member.absent_seconds);
+  }
+}
+
+Decoded<RolloutCensus> decode_rollout_census(ByteView body) {
+  CheckedReader in(body);
+  RolloutCensus message{in.name(), static_cast<RolloutCensus::Coverage>(in.u8())};
+  const std::size_t count = in.u16();
+  in.require(message.coverage <= RolloutCensus::Coverage::complete && count <= RolloutCensus::kMembersMax,
+             DecodeError::malformed);
+  while (in.good() && message.members.size() < count) message.members.push_back({in.name(), in.u32()});
+  return in.result(std::move(message));
+}
+
 }  // namespace hearsay::wire

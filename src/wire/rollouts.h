@@ -1,4 +1,4 @@
-// The only message of rollouts (services/rollout/departures.h).
+// The messages of rollouts (departures.h and census.h in services/rollout).
 #pragma once
 
 #include <string_view>
@@ -19,9 +19,29 @@ struct RolloutDepartures {
   std::vector<Member> members;
 };
 
+// 73, on a stream: "whom do you count for this prefix?" The key (with its length u8 first), coverage u8, count u16,
+// and for each member its name (likewise) and seconds u32.
+struct RolloutCensus {
+  static constexpr std::size_t kMembersMax = 20'000;
+  enum class Coverage : std::uint8_t {
+    provisional,  // in a request, and in the answer of a member that is still finding that out itself
+    partial,      // the sender has begun with an empty list, so it may never have met a member that is not listed
+    complete,     // a member that is not listed no longer counts
+  };
+  struct Member {
+    std::string_view name;
+    std::uint32_t absent_seconds = 0;
+  };
+  std::string_view key;  // under which the reports for the prefix are published
+  Coverage coverage = Coverage::provisional;
+  std::vector<Member> members{};
+};
+
 // Writes the whole user message, including memberlist's type byte.
 void encode(ByteWriter& out, const RolloutDepartures& message);
+void encode(ByteWriter& out, const RolloutCensus& message);
 // The payload without kHearsayUserType and HearsayType. Appended fields are ignored. Errors: truncated, malformed.
 Decoded<RolloutDepartures> decode_rollout_departures(ByteView body);
+Decoded<RolloutCensus> decode_rollout_census(ByteView body);
 
 }  // namespace hearsay::wire

@@ -307,7 +307,7 @@ Result<void> decode_saved_tags(const boost::json::object& object, SavedState& st
 }
 
 Result<void> decode_participants(const boost::json::object& object, SavedState& state) {
-  const auto* list = object.if_contains("ephemeral_participants");
+  const auto* list = object.if_contains("rollout_participants");
   if (list == nullptr) return {};
   const auto malformed = [] {
     return fail(Errc::invalid_argument, "a participant of a rollout is not of the form {prefix, name, last_up_ms}");
@@ -320,17 +320,18 @@ Result<void> decode_participants(const boost::json::object& object, SavedState& 
     const auto last_up = wall_time_at(entry.get_object(), "last_up_ms");
     if (!prefix || !name) return malformed();
     // Only a wrong clock gives an unusable time, and that must not cost the whole file.
-    if (last_up) state.participants.push_back({*prefix, *name, *last_up});
+    if (last_up) state.participants.push_back({*prefix, *name, *last_up, entry.get_object().contains("ends_list")});
   }
   return {};
 }
 
-boost::json::array encode_participants(const std::vector<EphemeralParticipant>& participants) {
+boost::json::array encode_participants(const std::vector<RolloutParticipant>& participants) {
   boost::json::array list;
-  for (const EphemeralParticipant& member : participants) {
+  for (const RolloutParticipant& member : participants) {
     list.push_back({{"prefix", clean_text(member.prefix)},
                     {"name", clean_text(member.name)},
                     {"last_up_ms", member.last_up.time_since_epoch() / std::chrono::milliseconds(1)}});
+    if (member.ends_list) list.back().get_object()["ends_list"] = true;
   }
   return list;
 }
@@ -372,7 +373,7 @@ std::string encode_state(const SavedState& state) {
     object["tags"] = encode_tags(state.tags->tags);
     object["configured_tags"] = encode_tags(state.tags->configured);
   }
-  if (!state.participants.empty()) object["ephemeral_participants"] = encode_participants(state.participants);
+  if (!state.participants.empty()) object["rollout_participants"] = encode_participants(state.participants);
   if (state.events) object["events"] = encode_events(*state.events);
   return pretty(object) + "\n";
 }

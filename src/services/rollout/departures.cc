@@ -1,7 +1,6 @@
 #include "services/rollout/departures.h"
 
 #include <algorithm>
-#include <set>
 
 #include "wire/encoded.h"
 #include "wire/state.h"
@@ -20,7 +19,7 @@ constexpr Duration kLeaveUnnoticed = std::chrono::minutes(1);
 }  // namespace
 
 void Departures::on_left(Time now, const std::string& name) {
-  former_->forget_if([&](const EphemeralParticipant& former) { return former.name == name; });
+  former_->forget(name);
   left_at_[name] = now;
   if (left_at_.size() > wire::RolloutDepartures::kMembersMax)
     left_at_.erase(std::ranges::min_element(left_at_, {}, [](const auto& entry) { return entry.second; }));
@@ -49,9 +48,9 @@ void Departures::ask_next(Context& context, const std::vector<MemberId>& witness
   if (asked_at_.contains(*next) && context.now.steady - asked_at_.at(*next) < kAskedAgainAfter) return;
   asked_at_[*next] = context.now.steady;
 
-  const std::vector<EphemeralParticipant> missed = former_->counted(context.now.wall);
+  const std::vector<RolloutParticipant> missed = former_->counted(context.now.wall);
   wire::RolloutDepartures request;
-  for (const EphemeralParticipant& former : missed) {
+  for (const RolloutParticipant& former : missed) {
     if (request.members.size() == wire::RolloutDepartures::kMembersMax) break;
     const auto within = std::chrono::ceil<std::chrono::seconds>(context.now.wall - former.last_up + LastUpStep(1) +
                                                                 kLeaveUnnoticed);
@@ -67,9 +66,7 @@ void Departures::stop_asking() {
 }
 
 void Departures::on_answer(const wire::RolloutDepartures& answer) {
-  std::set<std::string_view> left;
-  for (const auto& member : answer.members) left.insert(member.name);
-  former_->forget_if([&](const EphemeralParticipant& former) { return left.contains(former.name); });
+  for (const auto& member : answer.members) former_->forget(std::string(member.name));
 }
 
 }  // namespace hearsay::services::rollout

@@ -1,4 +1,4 @@
-// Ephemeral participants may leave while all other participants are switched off. After their restart, those would
+// Participants may leave or shut down while all the others are switched off. After their restart, those would
 // take that for a partition (former_participants.h). So every member remembers such leaves, and is asked for them.
 #pragma once
 

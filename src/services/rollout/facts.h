@@ -73,8 +73,10 @@ struct Facts {
   bool knows_fleet = true;
   bool misses_members = false;        // by its own count, and not only by that of a member that it has joined
   std::vector<std::string> missed{};  // until then: those members, as far as they have been declared failed
-  std::vector<std::string> missed_ephemeral{};  // the part of them that only the last run has known
-  bool lacks_former = false;                    // an ephemeral participant of the last run has not reported yet
+  std::set<std::string> former{};  // they count as down, although they have no report here (former_participants.h)
+  bool has_whole_saved_list = false;  // see FormerParticipants::was_whole
+  bool has_census = false;            // a participant that knows the fleet has listed it (census.h)
+  bool has_seen_one_go = false;       // some participant has stopped counting during this run
   // The present version has no plan here, and is older than this node's run. So members that were left alone may
   // have tried it, and died of it.
   bool awaits_reports = false;         // some members may yet turn out to be such ones

@@ -1,30 +1,47 @@
 #include "services/rollout/former_participants.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "services/rollout/queue.h"
 
 namespace hearsay::services::rollout {
 
-void FormerParticipants::resume(std::vector<EphemeralParticipant> saved, WallTime now) {
-  all_ = std::move(saved);
-  // The clock may have been set back.
-  for (EphemeralParticipant& former : all_)
-    former.last_up = std::min<WallTime>(former.last_up, now + LastUpStep(1));
+void FormerParticipants::resume(const std::vector<RolloutParticipant>& saved, WallTime now) {
+  for (const RolloutParticipant& former : saved) {
+    // The clock may have been set back.
+    of(former.prefix)[former.name] = std::min<WallTime>(former.last_up, now + LastUpStep(1));
+    resumed_.insert(former.prefix);
+    if (former.ends_list) whole_.insert(former.prefix);
+  }
+  // After a long time without power, those may be up, and have only expired because this node was down.
+  for (const RolloutParticipant& former : saved) {
+    if (former.last_up <= now - kAbsenceCounted) whole_.erase(former.prefix);
+  }
 }
 
-void FormerParticipants::on_arrival(const std::string& prefix, const std::string& name) {
-  auto found = std::ranges::find_if(
-      all_, [&](const EphemeralParticipant& former) { return former.prefix == prefix && former.name == name; });
-  if (found == all_.end()) found = std::ranges::find(all_, prefix, &EphemeralParticipant::prefix);
-  if (found != all_.end()) all_.erase(found);
+void FormerParticipants::forget(const std::string& name) {
+  for (auto& [prefix, last_up] : by_prefix_) last_up.erase(name);
+  constexpr std::size_t kForgottenMax = 1024;
+  if (!was_forgotten(name)) forgotten_.push_back(name);
+  if (forgotten_.size() > kForgottenMax) forgotten_.pop_front();
 }
 
-std::vector<EphemeralParticipant> FormerParticipants::counted(WallTime now) const {
-  std::vector<EphemeralParticipant> recent;
-  for (const EphemeralParticipant& former : all_) {
-    if (former.last_up > now - kAbsenceCounted) recent.push_back(former);
+bool FormerParticipants::was_forgotten(const std::string& name) const {
+  return std::ranges::find(forgotten_, name) != forgotten_.end();
+}
+
+void FormerParticipants::expire(WallTime now) {
+  for (auto& [prefix, last_up] : by_prefix_)
+    std::erase_if(last_up, [&](const auto& entry) { return entry.second <= now - kAbsenceCounted; });
+  std::erase_if(by_prefix_, [](const auto& entry) { return entry.second.empty(); });
+}
+
+std::vector<RolloutParticipant> FormerParticipants::counted(WallTime now) const {
+  std::vector<RolloutParticipant> recent;
+  for (const auto& [prefix, members] : by_prefix_) {
+    for (const auto& [name, last_up] : members) {
+      if (last_up > now - kAbsenceCounted) recent.push_back({prefix, name, last_up});
+    }
   }
   return recent;
 }

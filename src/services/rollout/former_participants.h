@@ -1,7 +1,14 @@
-// The ephemeral members that took part in rollouts before this node's restart, and have not reported since. The
-// table of members forgets them at once. But they may be most of the fleet, and this node may only be cut off.
+// The participants that this node knows only by name: it has saved them before its restart, or a peer has listed
+// them (census.h). The reports of members that are down do not reach a node that starts, but those members may be
+// most of the fleet, and this node may only be cut off.
+//
+// Invariant: such a member counts as down until it reports, is known to have gone, is skipped or replaced, or has
+// been absent for kAbsenceCounted. So no sequence of restarts makes the fleet smaller.
 #pragma once
 
+#include <deque>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,18 +21,27 @@ using LastUpStep = std::chrono::duration<std::int64_t, std::ratio<600>>;
 
 class FormerParticipants {
  public:
-  void resume(std::vector<EphemeralParticipant> saved, WallTime now);
-  // An ephemeral member has sent its first report. It is one of these, or takes the place of one.
-  void on_arrival(const std::string& prefix, const std::string& name);
-  template <class Predicate>
-  void forget_if(Predicate is_gone) {
-    std::erase_if(all_, is_gone);
-  }
-  // Without those that have been absent for too long to count.
-  std::vector<EphemeralParticipant> counted(WallTime now) const;
+  using LastUp = std::map<std::string, WallTime>;  // by name
+
+  void resume(const std::vector<RolloutParticipant>& saved, WallTime now);
+  bool has_resumed(const std::string& prefix) const { return resumed_.contains(prefix); }
+  // The saved list had all members that counted, so the others that this node misses do not matter.
+  bool was_whole(const std::string& prefix) const { return whole_.contains(prefix); }
+  LastUp& of(const std::string& prefix) { return by_prefix_[prefix]; }
+  // It has left or shut down, so it counts for no prefix.
+  void forget(const std::string& name);
+  // A new machine with such a name only takes its own place again.
+  bool was_forgotten(const std::string& name) const;
+  // Forgets those that have been absent for too long to count.
+  void expire(WallTime now);
+  // Without those, too.
+  std::vector<RolloutParticipant> counted(WallTime now) const;
 
  private:
-  std::vector<EphemeralParticipant> all_;
+  std::map<std::string, LastUp> by_prefix_;
+  std::set<std::string> resumed_;
+  std::set<std::string> whole_;
+  std::deque<std::string> forgotten_;  // the latest ones
 };
 
 }  // namespace hearsay::services::rollout

@@ -15,15 +15,23 @@ TEST(FormerParticipants, count_for_an_hour_even_if_the_clock_was_set_back) {
   EXPECT_EQ(former.counted(kRestartedAt + std::chrono::minutes(71)).size(), 0u);
 }
 
-TEST(FormerParticipants, return_or_are_replaced_within_their_prefix) {
+TEST(FormerParticipants, a_member_that_has_gone_is_forgotten_for_all_prefixes) {
   FormerParticipants former;
   former.resume({{"db/", "w2", kRestartedAt}, {"web/", "w1", kRestartedAt}, {"web/", "w2", kRestartedAt}},
                 kRestartedAt);
-  former.on_arrival("web/", "w2");
-  EXPECT_EQ(former.counted(kRestartedAt).back().name, "w1");
-  former.on_arrival("web/", "w3");
-  former.on_arrival("web/", "w4");
-  EXPECT_EQ(former.counted(kRestartedAt), (std::vector<EphemeralParticipant>{{"db/", "w2", kRestartedAt}}));
+  former.forget("w2");
+  EXPECT_EQ(former.counted(kRestartedAt), (std::vector<RolloutParticipant>{{"web/", "w1", kRestartedAt}}));
+}
+
+TEST(FormerParticipants, a_list_that_was_cut_or_has_expired_is_not_whole) {
+  FormerParticipants former;
+  former.resume({{"cut/", "w1", kRestartedAt},
+                 {"old/", "w1", kRestartedAt - std::chrono::hours(2), true},
+                 {"web/", "w1", kRestartedAt, true}},
+                kRestartedAt);
+  EXPECT_FALSE(former.was_whole("cut/"));
+  EXPECT_FALSE(former.was_whole("old/"));
+  EXPECT_TRUE(former.was_whole("web/"));
 }
 
 }  // namespace

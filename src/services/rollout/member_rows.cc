@@ -85,7 +85,9 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
   for (const std::string& name : facts.unheard) {
     if (facts.member(name).is_known() || name == facts.writer) add(name, 0);
   }
-  for (const std::string& name : facts.missed_ephemeral) add(name, 0);
+  for (const std::string& name : facts.missed) {
+    if (facts.former.contains(name)) add(name, 0);
+  }
   if (!verdict.lost.empty()) add(verdict.lost, 0);  // it holds up the rollout even after `force-leave`
   return rollout;
 }

@@ -34,7 +34,7 @@ Result<Run> after_abort(Run run, const Facts& facts) {
 
 Result<Run> after_skip(Run run, const Facts& facts, const std::string& member) {
   const bool has_halted_it = run.halt && !member.empty() && run.halt->member == member && !run.orders.is_aborted;
-  const bool is_gone = (run.plan && run.plan->gone.contains(member)) ||
+  const bool is_gone = facts.former.contains(member) || (run.plan && run.plan->gone.contains(member)) ||
                        std::ranges::count(facts.missed, member) > 0 ||
                        std::ranges::count(facts.unheard, member) > 0;
   if (!facts.members.contains(member) && !has_halted_it && !is_gone)
@@ -63,8 +63,8 @@ Result<Run> run_after(const ControlRollout& control, const Facts& facts, const V
   using Action = ControlRollout::Action;
   if (facts.blocked_by != Rollout::Cause::none) return fail(Errc::wrong_state, facts.blocked_reason);
   // A member that is away can be skipped even when the others are done.
-  const bool skips_late_member =
-      control.action == Action::skip && facts.is_present_good() && facts.members.contains(control.member);
+  const bool skips_late_member = control.action == Action::skip && facts.is_present_good() &&
+                                 (facts.members.contains(control.member) || facts.former.contains(control.member));
   const bool is_over = verdict.rollout.state == Rollout::State::done && !skips_late_member;
   const bool aborts_first = control.action == Action::abort && facts.is_present_good() && is_good_first(facts);
   if (aborts_first || verdict.course == Verdict::Course::take_now)

@@ -168,6 +168,8 @@ Plan make_plan(const Facts& facts) {
     for (const auto& [hash, name] : members) places.emplace(before++ * kMillionths / members.size(), hash, name);
   }
   for (const auto& [share_before, hash, name] : places) append_member(plan, name, facts.member(name));
+  plan.absent.insert(facts.former.begin(), facts.former.end());
+  for (const std::string& name : plan.order) plan.absent.erase(name);
   return plan;
 }
 

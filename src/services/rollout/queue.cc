@@ -19,6 +19,15 @@ std::size_t progress_rank(Phase phase) {
   return phase == Phase::waiting ? 3 : 1;
 }
 
+void count_former_participants(Queue& queue, const Facts& facts, const Run& run) {
+  if (facts.former.empty()) return;
+  std::set<std::string> counted(queue.counted.begin(), queue.counted.end());
+  for (const std::string& name : facts.former) {
+    if (!run.orders.skipped.contains(name) && !(run.plan && run.plan->gone.contains(name))) counted.insert(name);
+  }
+  queue.counted.assign(counted.begin(), counted.end());
+}
+
 // Sorts the queue, and fills in its numbers.
 void arrange(Queue& queue, const Facts& facts, const Run& run, const std::string& stages) {
   const std::string trial = run.trial();
@@ -69,6 +78,13 @@ bool is_counted(const Participant& member, Duration version_age) {
          member.absent_for < version_age + kAbsenceCounted;
 }
 
+bool is_in_fleet(const Facts& facts, const std::string& name) {
+  const Participant& member = facts.member(name);
+  const bool may_count_again = member.is_barred && member.absent_for < kAbsenceCounted;
+  return member.is_known() && (is_counted(member, {}) || may_count_again) &&
+         (member.is_up() || !facts.is_skipped(name));
+}
+
 Queue planned_queue(const Facts& facts) {
   const Run& run = facts.present;
   const Plan& plan = run.plan.value();
@@ -87,6 +103,7 @@ Queue planned_queue(const Facts& facts) {
     if (is_listed ? member.presence != Presence::removed : is_counted(member, facts.version_age))
       queue.counted.push_back(name);
   }
+  count_former_participants(queue, facts, run);
   arrange(queue, facts, run, plan.stages);
   return queue;
 }
@@ -112,6 +129,7 @@ Queue late_queue(const Facts& facts) {
     if (is_behind(report, facts) || (report.is_late && member.phase_in(trial) == Phase::passed))
       queue.order.push_back(name);
   }
+  count_former_participants(queue, facts, run);
   if (run.plan && !queue.order.empty()) {
     std::set<std::string> in_plan = run.plan->absent;
     in_plan.insert(run.plan->order.begin(), run.plan->order.end());

@@ -50,6 +50,8 @@ bool have_share(const std::vector<std::string>& names, const Facts& facts);
 bool is_behind(const Report& report, const Facts& facts);
 // Whether a member outside the plan counts towards the share of a version of this age.
 bool is_counted(const Participant& member, Duration version_age);
+// Whether this member has reported, and must still count after a restart, here or on a node that asks.
+bool is_in_fleet(const Facts& facts, const std::string& name);
 // Those that most members ask for; of two, those with the smaller first stage.
 std::string common_stages(const Facts& facts);
 

@@ -11,13 +11,16 @@
 
 namespace hearsay::services::rollout {
 
-inline constexpr std::string_view kReportPrefix = "_rollout:";
 inline constexpr std::size_t kReasonBytesMax = 400;
 
 // A hash of these texts, in 16 digits.
 std::string id_of(std::initializer_list<std::string_view> texts);
 // The same of keys and their values; empty: there are none.
 std::string version_of(const std::map<std::string, std::string>& values);
+
+inline std::string report_key(const std::string& prefix) {
+  return std::string(kRolloutReportPrefix) + id_of({prefix});
+}
 
 // Release 0.4 writes no format. Its members neither confirm the first stage nor take turns after the last one.
 inline constexpr std::uint32_t kReportFormat = 2;
@@ -40,6 +43,7 @@ struct Report {
   std::uint32_t format = 0;
   std::uint32_t turns = 0;    // that it has ever announced
   std::uint64_t started = 0;  // grows with each start of its agent or sync
+  bool is_resumed = false;    // this is not the first such start, so the machine is not new
 
   // Further versions.
   std::string fallback{};  // that it goes back to
@@ -63,8 +67,8 @@ struct Report {
 
   // What it has seen of the others.
   bool is_isolated = false;             // see Facts::knows_fleet
-  bool misses_members = false;          // ... and Facts::misses_members; otherwise, most participants are down
-  bool awaits_former = false;           // ... and Facts::awaits_former
+  bool misses_members = false;          // by its own count, it misses most members
+  bool awaits_former = false;           // see Facts::awaits_former
   std::vector<std::string> unheard{};   // ... and Facts::own_unheard
   std::string lost{};                   // a member that went down during this trial, or has failed
   std::string failure{};                // what that one has reported, until the halt is recorded
@@ -83,6 +87,7 @@ struct Report {
     field("format", format);
     field("turns", turns);
     field("started", started);
+    field("resumed", is_resumed);
     field("fallback", fallback);
     field("tried", tried);
     field("passed", passed);

@@ -21,10 +21,17 @@ bool seems_failed(const table::MemberTable& members, MemberId id) {
   return status == Status::failed || (status != Status::left && members.is_unreachable(id));
 }
 
-bool is_barred(const Context& context, MemberId id, const std::string& prefix) {
+// The table forgets ephemeral members, but their certificates stay.
+bool is_barred(const Context& context, const std::string& name, const std::string& prefix) {
   if (context.keys == nullptr) return false;
-  const wire::Record* certificate = context.keys->records.certificate(context.key_of(id));
-  return certificate != nullptr && !trust::allows(certificate->role, {trust::Resource::rollout, prefix});
+  const trust::Records& records = context.keys->records;
+  const auto forbids = [&](wire::KeyId key) {
+    const wire::Record* certificate = records.certificate(key);
+    return certificate != nullptr && !trust::allows(certificate->role, {trust::Resource::rollout, prefix});
+  };
+  if (const MemberId id = context.members.find(name); id.valid()) return forbids(context.key_of(id));
+  const std::vector<wire::KeyId> keys = records.keys_of(name);
+  return !keys.empty() && std::ranges::all_of(keys, forbids);
 }
 
 // A barred member no longer counts. If it falls silent, the version may still be the cause.
@@ -32,7 +39,8 @@ bool is_barred(const Context& context, MemberId id, const std::string& prefix) {
 Presence presence_of_barred(const table::MemberTable& members, MemberId id, const Participant& member,
                             std::uint32_t reported_in) {
   // If it is back after a crash, its own report of that crash no longer counts.
-  if (seems_failed(members, id) || members.row(id).incarnation != reported_in) return Presence::removed;
+  if (!id.valid() || seems_failed(members, id) || members.row(id).incarnation != reported_in)
+    return Presence::removed;
   // It may have failed before this node started, and is no longer believed. Those that have its last report decide.
   if (!member.is_known()) return Presence::removed;
   return members.row(id).verdict == table::Verdict::suspect ? Presence::unsure : Presence::departed;
@@ -58,7 +66,8 @@ std::set<std::string> expected_members(const Context& context, const Facts& fact
   if (const auto& plan = facts.good.plan; plan && std::ranges::count(plan->order, context.config.name) > 0) {
     for (const std::string& name : plan->order) {
       const MemberId id = context.members.find(name);
-      if (id.valid() && seems_failed(context.members, id)) names.insert(name);
+      const bool has_gone = facts.has_whole_saved_list && !facts.former.contains(name);
+      if (id.valid() && seems_failed(context.members, id) && !has_gone) names.insert(name);
     }
   }
   return names;
@@ -66,6 +75,11 @@ std::set<std::string> expected_members(const Context& context, const Facts& fact
 
 bool is_seen(const table::MemberTable& members, MemberId id) {
   return members.row(id).verdict == table::Verdict::alive && !members.is_unreachable(id);
+}
+
+bool is_seen(const table::MemberTable& members, const std::string& name) {
+  const MemberId id = members.find(name);
+  return id.valid() && is_seen(members, id);
 }
 
 std::vector<std::string> missed_members(const Context& context, const Facts& facts) {
@@ -91,49 +105,40 @@ bool knows_whom_it_misses(const Context& context, const Facts& facts) {
          (facts.good.version.empty() && joined_at != kNever && std::ranges::any_of(facts.missed, was_lost_early));
 }
 
-// A peer that has not noticed a cut yet passes on the reports of some members behind it. Those must not stand for
-// the former participants whose reports are missing.
-bool may_be_behind_cut(const Context& context, const Facts& facts, const std::string& name) {
-  const table::MemberTable& members = context.members;
-  const bool misses_any = facts.lacks_former || (component::has_restarted(context) &&
-                                                 (!facts.missed.empty() || members.arrival().missed > 0));
-  if (!misses_any || name == context.config.name) return false;
-  const MemberId id = members.find(name);
-  if (!id.valid()) return true;
-  const bool is_cut_noticed = context.now.steady - members.self_row().status_since >= kRemembered;
-  return is_seen(members, id) && members.row(id).last_contact == Time{} && !is_cut_noticed;
+// A member that this node does not know probes it. So it may have lost its disk, and only look like a new cluster.
+bool is_expected_elsewhere(const Context& context, const Facts& facts) {
+  const table::Arrival& arrival = context.members.arrival();
+  return facts.good.version.empty() && !arrival.unknown_prober.empty() &&
+         !context.members.find(arrival.unknown_prober).valid() &&
+         context.now.steady - arrival.probed_at < kReportWait;
 }
 
 bool sees_most_members(const Context& context, const Facts& facts) {
   const table::MemberTable& members = context.members;
-  std::size_t seen = 0;
-  for (const MemberId id : members.order()) {
-    const std::string name(members.name(id));
-    // Members without a sync cannot outweigh those that are known to have had one.
-    const bool counts = !facts.lacks_former || facts.member(name).is_known();
-    if (counts && is_seen(members, id) && !may_be_behind_cut(context, facts, name)) ++seen;
-  }
-  std::size_t missed = members.arrival().missed + facts.missed.size();
-  for (const auto& [name, member] : facts.members) {
-    if (facts.lacks_former && member.is_known() && is_counted(member, {}) && !facts.is_skipped(name) &&
-        may_be_behind_cut(context, facts, name))
-      ++missed;
-  }
-  return seen > missed;
+  const auto seen = std::ranges::count_if(members.order(), [&](MemberId id) { return is_seen(members, id); });
+  return static_cast<std::size_t>(seen) > members.arrival().missed + facts.missed.size();
 }
 
-// The reports of members that are down do not reach a node that has restarted. It needs to see one member that
+// Members without a sync cannot outweigh those that are known to have had one.
+bool sees_most_participants(const Context& context, const Facts& facts) {
+  const auto missed =
+      std::ranges::count_if(facts.former, [&](const std::string& name) { return !is_seen(context.members, name); });
+  const auto reporting = std::ranges::count_if(facts.members, [&](const auto& entry) {
+    return entry.second.is_known() && is_seen(context.members, entry.first);
+  });
+  const auto seen = reporting + std::ssize(facts.former) - missed;
+  return missed == 0 || seen > missed;
+}
+
+// The reports of members that are down do not reach a node that has restarted. It needs the list of a member that
 // knows, or nobody around may miss most members.
 bool has_found_fleet(const Context& context, const Facts& facts) {
   if (facts.blocked_by == Rollout::Cause::incomplete) return false;
-  // One that misses most participants cannot pass on their reports. If it counted, a rack that is cut off would
-  // forget the fleet by restarting one member after the other.
-  const auto knows = [&](const auto& entry) {
-    const auto& [name, member] = entry;
-    return name != context.config.name && member.is_up() && !member.report.is_isolated &&
-           !member.report.misses_members && !may_be_behind_cut(context, facts, name);
+  // Release 0.4 answers no census, and begins a rollout whomever it misses.
+  const auto is_of_old_release = [](const auto& entry) {
+    return entry.second.is_up() && entry.second.report.format < kReportFormat;
   };
-  if (std::ranges::any_of(facts.members, knows)) return true;
+  if (facts.has_census || std::ranges::any_of(facts.members, is_of_old_release)) return true;
   // It may have joined a remnant of the cluster, in this run or an earlier one. A new node has no count of its own,
   // so it believes such a member even after that has gone down.
   const auto misses = [&](const auto& entry) {
@@ -202,13 +207,15 @@ void find_unheard_members(const Context& context, Facts& facts) {
 }
 
 // Machines that an autoscaler has switched off would otherwise pile up, until the living ones are less than half.
-void replace_one_that_is_down(Facts& facts) {
+// False: none is down.
+bool replace_one_that_is_down(Facts& facts) {
   Participant* latest = nullptr;
   for (auto& [name, member] : facts.members) {
     if (member.presence != Presence::down || !member.is_known() || member.is_replaced) continue;
     if (latest == nullptr || member.absent_for < latest->absent_for) latest = &member;
   }
   if (latest != nullptr) latest->is_replaced = true;
+  return latest != nullptr;
 }
 
 // Compares the members that this node still sees with those that it has lost in the same incident.
@@ -245,6 +252,19 @@ void judge_own_view(const Context& context, Facts& facts) {
 
 }  // namespace
 
+void replace_one_former(const Context& context, FormerParticipants::LastUp& former) {
+  const auto down =
+      std::ranges::find_if(former, [&](const auto& entry) { return !is_seen(context.members, entry.first); });
+  if (down != former.end()) former.erase(down);
+}
+
+void Roster::on_first_report(const Context& context, Facts& facts, const std::string& name, const Report& report) {
+  FormerParticipants::LastUp& former = former_->of(facts.prefix);
+  const bool is_back = former.erase(name) > 0 || former_->was_forgotten(name);
+  if (is_back || (report.turns == 0 && replace_one_that_is_down(facts))) return;
+  if (!report.is_resumed) replace_one_former(context, former);
+}
+
 void Roster::on_report(const Context& context, Facts& facts, const std::string& name,
                        std::optional<Report> report) {
   if (!report && !facts.members.contains(name)) return;
@@ -257,11 +277,10 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
   if (report) {
     if (!member.is_known() || report->trial != member.report.trial || report->phase != member.report.phase)
       seen_[name].phase_at = context.now.steady;
-    if (!member.is_known() && report->turns == 0) replace_one_that_is_down(facts);
+    if (!member.is_known()) on_first_report(context, facts, name, *report);
     // This changes only with a restart, and decoding the tags for each report would be slow.
     if (const MemberId id = context.members.find(name); id.valid() && !was_up)
       member.is_ephemeral = component::is_ephemeral(context.members, id);
-    if (!member.is_known() && member.is_ephemeral) former_->on_arrival(facts.prefix, name);
     // It may be back before anybody has missed it. It may have applied the version even if its last report was only
     // the announcement.
     const bool has_forgotten = report->format >= kReportFormat && report->turns < member.report.turns;
@@ -287,7 +306,9 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   member.has_left = status == Status::left;
   if (!id.valid()) member.is_reporting = false;
   // The report of a barred member is dropped, so only those without one need the look-up.
-  member.is_barred = id.valid() && !member.is_reporting && is_barred(context, id, facts.prefix);
+  const bool was_barred = member.is_barred;
+  member.is_barred = !member.is_reporting && is_barred(context, name, facts.prefix);
+  if (was_barred && !member.is_barred && member.presence == Presence::removed) member.presence = Presence::down;
   const bool is_there = status == Status::alive && member.is_reporting && !members.is_unreachable(id);
 
   const Sighting sighting{id, status, is_there};
@@ -358,45 +379,61 @@ void Roster::update_awaited(const Facts& facts) {
   for (const std::string& name : run.orders.skipped) awaited_.erase(name);
 }
 
-void Roster::find_missed_members(const Context& context, Facts& facts) const {
-  facts.missed.clear();
-  facts.missed_ephemeral.clear();
-  facts.lacks_former = false;
-  if (knows_fleet_) return;
-  facts.missed = missed_members(context, facts);
-  if (!component::has_restarted(context)) return;
-  for (const EphemeralParticipant& former : former_->counted(context.now.wall)) {
-    if (former.prefix != facts.prefix || facts.is_skipped(former.name)) continue;
-    facts.lacks_former = true;
-    // One that seems alive counts as missed until it reports, because a peer may not have noticed the cut yet.
-    if (const MemberId id = context.members.find(former.name); id.valid() && !is_seen(context.members, id))
-      continue;
-    facts.missed.push_back(former.name);
-    facts.missed_ephemeral.push_back(former.name);
+void Roster::update_former(const Context& context, Facts& facts) {
+  const table::MemberTable& members = context.members;
+  FormerParticipants::LastUp& former = former_->of(facts.prefix);
+  const auto gone = std::erase_if(former, [&](const auto& entry) {
+    const MemberId id = members.find(entry.first);
+    return facts.is_skipped(entry.first) ||
+           (id.valid() && (table::is_leaving_or_left(members.row(id)) || members.has_said_farewell(id)));
+  });
+  facts.has_seen_one_go = facts.has_seen_one_go || gone > 0;
+  former_->expire(context.now.wall);
+  facts.has_whole_saved_list = former_->was_whole(facts.prefix);
+  facts.former.clear();
+  for (const auto& [name, last_up] : former_->of(facts.prefix)) {
+    // A barred member counts again if it gets the permission back.
+    if (!is_barred(context, name, facts.prefix)) facts.former.insert(name);
   }
 }
 
+void Roster::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
+  facts.missed.clear();
+  facts.misses_members = false;
+  if (knows_fleet_) return;
+  facts.missed = missed_members(context, facts);
+  if (facts.has_whole_saved_list) {
+    std::erase_if(facts.missed, [&](const std::string& name) { return !facts.former.contains(name); });
+  }
+  facts.misses_members =
+      (!facts.has_whole_saved_list && knows_whom_it_misses(context, facts) && !sees_most_members(context, facts)) ||
+      !sees_most_participants(context, facts) || is_expected_elsewhere(context, facts);
+  for (const std::string& name : facts.former) {
+    if (!context.members.find(name).valid()) facts.missed.push_back(name);
+  }
+  facts.knows_fleet = knows_fleet_ = has_found_fleet(context, facts);
+}
+
 void Roster::refresh(const Context& context, Facts& facts) {
+  update_former(context, facts);
   update_awaited(facts);
   std::set<std::string> expected = expected_members(context, facts);
   expected.insert(awaited_.begin(), awaited_.end());
   for (const std::string& name : expected) facts.members.try_emplace(name);
-  for (auto& [name, member] : facts.members) observe(context, facts, name, member);
+  for (auto& [name, member] : facts.members) {
+    observe(context, facts, name, member);
+    facts.has_seen_one_go = facts.has_seen_one_go || (member.is_known() && !is_counted(member, {}));
+  }
   std::erase_if(facts.members, [&](const auto& entry) {
     const Participant& member = entry.second;
     // An ephemeral member that is forgotten may only be cut off.
-    const bool is_recent = member.is_known() && (member.absent_for < kRemembered || is_counted(member, {}));
+    const Duration remembered = member.is_barred ? kAbsenceCounted : kRemembered;
+    const bool is_recent = member.is_known() && (member.absent_for < remembered || is_counted(member, {}));
     return !member.is_reporting && !is_recent && !expected.contains(entry.first);
   });
   std::erase_if(seen_, [&](const auto& entry) { return !facts.members.contains(entry.first); });
   judge_own_view(context, facts);
-  find_missed_members(context, facts);
-  facts.misses_members =
-      !knows_fleet_ && knows_whom_it_misses(context, facts) && !sees_most_members(context, facts);
-  knows_fleet_ = knows_fleet_ || has_found_fleet(context, facts);
-  facts.knows_fleet = knows_fleet_;
-  if (knows_fleet_)
-    former_->forget_if([&](const EphemeralParticipant& former) { return former.prefix == facts.prefix; });
+  judge_knowledge_of_fleet(context, facts);
   find_unheard_members(context, facts);
   // When a partition ends, the members are back before their reports. A plan would then have only this node.
   if (facts.misses_members && !facts.missed.empty()) reports_due_ = context.after(kReportWait);

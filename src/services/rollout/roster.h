@@ -15,7 +15,10 @@ namespace hearsay::services::rollout {
 
 using component::Context;
 
-// Keeps Facts::members.
+// A new machine takes the place of one of these that is not up.
+void replace_one_former(const Context& context, FormerParticipants::LastUp& former);
+
+// Keeps Facts::members and Facts::former.
 class Roster {
  public:
   explicit Roster(FormerParticipants& former) : former_(&former) {}
@@ -43,7 +46,9 @@ class Roster {
     Status status = Status::left;
     bool is_there = false;  // it is alive and reachable, and publishes a report
   };
-  void find_missed_members(const Context& context, Facts& facts) const;
+  void on_first_report(const Context& context, Facts& facts, const std::string& name, const Report& report);
+  void update_former(const Context& context, Facts& facts);
+  void judge_knowledge_of_fleet(const Context& context, Facts& facts);
   void update_awaited(const Facts& facts);
   void observe(const Context& context, const Facts& facts, const std::string& name, Participant& member);
   static void note_restart_or_farewell(const Context& context, const Sighting& sighting, const Participant& member,

@@ -30,13 +30,46 @@ TEST_F(RolloutRoster, a_farewell_counts_only_with_a_report_of_the_run_that_the_p
   EXPECT_EQ(facts.member("n2").presence, Presence::departed);
 }
 
-TEST_F(RolloutRoster, after_a_restart_a_report_that_was_only_passed_on_does_not_show_the_whole_fleet) {
-  config.first_incarnation = Incarnation{17};
-  former.resume({{"web/", "job-1", now().wall}, {"web/", "job-2", now().wall}}, now().wall);
-  const MemberId member = add(2).member;
+TEST_F(RolloutRoster, saved_participants_count_until_they_report_or_a_new_machine_replaces_them) {
+  former.resume({{"web/", "job-1", now().wall}, {"web/", "job-2", now().wall}, {"web/", "n2", now().wall}},
+                now().wall);
+  for (std::uint8_t last = 2; last <= 4; ++last) add(last);
   report("n2", 1);
   EXPECT_FALSE(facts.knows_fleet);
-  table->heard_from(member, steady + std::chrono::seconds(1));
+  roster.on_report(context(), facts, "n3", Report{.prefix = "web/", .format = kReportFormat, .is_resumed = true});
+  roster.refresh(context(), facts);
+  EXPECT_EQ(facts.former, (std::set<std::string>{"job-1", "job-2"}));
+  report("n4", 1);
+  EXPECT_TRUE(facts.knows_fleet);
+  EXPECT_EQ(facts.former.size(), 1u);
+}
+
+TEST_F(RolloutRoster, a_new_machine_with_the_name_of_one_that_has_left_replaces_no_other) {
+  former.resume({{"web/", "job-1", now().wall}}, now().wall);
+  former.forget("n2");
+  add(2);
+  report("n2", 1);
+  EXPECT_EQ(facts.former.size(), 1u);
+}
+
+TEST_F(RolloutRoster, members_that_a_whole_saved_list_lacks_are_not_missed) {
+  config.first_incarnation = Incarnation{17};
+  table->arrival().missed = 3;
+  add(2);
+  for (const bool is_whole : {false, true}) {
+    former.resume({{"web/", "n2", now().wall, is_whole}}, now().wall);
+    roster.refresh(context(), facts);
+    EXPECT_EQ(facts.knows_fleet, is_whole);
+  }
+}
+
+TEST_F(RolloutRoster, a_node_without_records_is_no_new_cluster_while_an_unknown_member_probes_it) {
+  facts.good = {};
+  table->arrival().unknown_prober = "n2";
+  table->arrival().probed_at = steady;
+  roster.refresh(context(), facts);
+  EXPECT_FALSE(facts.knows_fleet);
+  add(2);
   roster.refresh(context(), facts);
   EXPECT_TRUE(facts.knows_fleet);
 }

@@ -4,17 +4,17 @@
 
 #include "base/utf8.h"
 #include "hearsay/state.h"
-#include "membership/component/ephemeral.h"
 #include "services/kv/questions.h"
 #include "services/rollout/member_rows.h"
 #include "services/rollout/orders.h"
+#include "services/rollout/saved_list.h"
+#include "wire/encoded.h"
+#include "wire/state.h"
 
 namespace hearsay::services::rollout {
 namespace {
 
 constexpr Duration kStoppedShown = std::chrono::hours(24);
-
-std::string report_key(const std::string& prefix) { return std::string(kReportPrefix) + id_of({prefix}); }
 
 // Otherwise any member could be the first stage, and pass every version.
 bool may_take_part(const component::Context& context, std::string_view member, const std::string& prefix) {
@@ -121,20 +121,15 @@ void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& li
   done<ListRollouts>(context, id, std::move(all));
 }
 
-void Rollouts::on_command(Context& context, CommandId id, const ResumeEphemeralParticipants& last) {
+void Rollouts::on_command(Context& context, CommandId id, const ResumeRolloutParticipants& last) {
   former_.resume(last.participants, context.now.wall);
-  done<ResumeEphemeralParticipants>(context, id, {});
+  done<ResumeRolloutParticipants>(context, id, {});
 }
 
-std::vector<EphemeralParticipant> Rollouts::read(const ReadEphemeralParticipants& question, Time now) const {
-  std::vector<EphemeralParticipant> all = former_.counted(question.now);
-  for (const auto& [key, tracker] : trackers_) {
-    for (const auto& [name, member] : tracker.facts().members) {
-      if (!member.is_ephemeral || !is_counted(member, {}) || tracker.facts().is_skipped(name)) continue;
-      const Duration absent_for = member.is_up() ? Duration{} : member.absent_for + (now - tracker.refreshed_at());
-      all.push_back({tracker.facts().prefix, name, std::chrono::ceil<LastUpStep>(question.now - absent_for)});
-    }
-  }
+std::vector<RolloutParticipant> Rollouts::read(const ReadRolloutParticipants& question, Time now) const {
+  std::vector<RolloutParticipant> all = former_.counted(question.now);
+  for (const auto& [key, tracker] : trackers_)
+    append_to_saved_list(tracker.facts(), now - tracker.refreshed_at(), question.now, all);
   return all;
 }
 
@@ -153,7 +148,7 @@ ReadRolloutVersion::Answer Rollouts::read(const ReadRolloutVersion& question, Ti
 
 void Rollouts::on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) {
   for (const std::string& key : keys) {
-    if (!key.starts_with(kReportPrefix)) continue;
+    if (!key.starts_with(kRolloutReportPrefix)) continue;
     const std::string name(member);
     const auto state = answer_in<ReadState>(registry_->read(ReadState{name, {key}}, context.now.steady));
     const Report report = decode<Report>(state && !state->items.empty() ? state->items.front().value : "");
@@ -181,6 +176,7 @@ void Rollouts::end_barred_sessions(Context& context) {
 void Rollouts::on_identities_changed(Context& context) {
   if (context.keys == nullptr) return;
   end_barred_sessions(context);
+  for (auto& [key, tracker] : trackers_) tracker.note_change(context);
   const trust::Records& records = context.keys->records;
   for (const trust::Records::Change& change : records.changes()) {
     const std::string& member = records.holder(change.key)->certificate.name;
@@ -203,17 +199,17 @@ void Rollouts::note_departure(const Context& context, const component::Outcome& 
   if (!context.members.contains(outcome.member)) return;
   const std::string_view name = context.members.name(outcome.member);
   if (outcome.after == Status::alive) departures_.on_back(name);
-  if (outcome.after == Status::left && component::is_ephemeral(context.members, outcome.member))
+  if (outcome.after == Status::left || context.members.has_said_farewell(outcome.member))
     departures_.on_left(context.now.steady, std::string(name));
 }
 
 void Rollouts::ask_for_departures(Context& context) {
   const auto misses_former = [](const auto& entry) {
-    return entry.second.facts().misses_members && !entry.second.facts().missed_ephemeral.empty();
+    return entry.second.facts().misses_members && !entry.second.facts().former.empty();
   };
   if (std::ranges::none_of(trackers_, misses_former) || former_.counted(context.now.wall).empty())
     return departures_.stop_asking();
-  // A participant that has kept running would have said so in its report, so the others are asked first.
+  // A participant that has kept running would have answered the census, so the others are asked first.
   std::vector<MemberId> witnesses;
   for (const MemberId id : context.members.order()) {
     const table::Row& row = context.members.row(id);
@@ -228,13 +224,33 @@ void Rollouts::ask_for_departures(Context& context) {
   departures_.ask_next(context, witnesses);
 }
 
-bool Rollouts::on_message(Context& context, const Origin& origin, wire::HearsayType /*type*/, ByteView body) {
-  const auto message = wire::decode_rollout_departures(body);
-  if (readable(context, message) == nullptr) return false;
+bool Rollouts::on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) {
   if (!origin.is_stream() || !component::vouches(context, origin)) {
     context.counters.add(Count::dropped_unexpected);
     return false;
   }
+  return type == wire::HearsayType::rollout_census ? on_census(context, origin, body)
+                                                   : on_departures(context, origin, body);
+}
+
+bool Rollouts::on_census(Context& context, const Origin& origin, ByteView body) {
+  const auto message = wire::decode_rollout_census(body);
+  if (readable(context, message) == nullptr) return false;
+  const auto tracker = trackers_.find(std::string(message->key));
+  if (origin.answers_us()) {
+    if (tracker != trackers_.end()) tracker->second.on_census(context, origin.stream, *message);
+    return true;
+  }
+  wire::RolloutCensus answer;
+  if (tracker != trackers_.end()) answer = tracker->second.answer_census(context);
+  answer.key = message->key;
+  context.out.answer(origin.stream, wire::OnStream{ByteView(wire::encoded(answer)).subspan(1)});
+  return true;
+}
+
+bool Rollouts::on_departures(Context& context, const Origin& origin, ByteView body) {
+  const auto message = wire::decode_rollout_departures(body);
+  if (readable(context, message) == nullptr) return false;
   if (!origin.answers_us()) {
     departures_.on_request(context, origin.stream, *message);
     return true;
@@ -254,6 +270,19 @@ void Rollouts::on_zone_changed(Context& context) {
   for (auto& [name, tracker] : trackers_) tracker.note_change(context);
 }
 
+void Rollouts::end_deserted_trackers(const Context& context) {
+  std::erase_if(trackers_, [&](const auto& entry) {
+    if (!entry.second.is_deserted()) return false;
+    const Facts& facts = entry.second.facts();
+    sessions_.erase(facts.prefix);
+    // They may only be cut off, and a sync may yet start on this side.
+    for (const auto& [name, member] : facts.members) {
+      if (is_in_fleet(facts, name)) former_.of(facts.prefix)[name] = context.now.wall - member.absent_for;
+    }
+    return true;
+  });
+}
+
 void Rollouts::on_time(Context& context) {
   for (auto& [prefix, session] : sessions_) {
     if (context.now.steady < session.deadline()) continue;
@@ -265,10 +294,7 @@ void Rollouts::on_time(Context& context) {
     }
   }
   for (auto& [name, tracker] : trackers_) tracker.on_time(context);
-  std::erase_if(trackers_, [this](const auto& entry) {
-    if (entry.second.is_deserted()) sessions_.erase(entry.second.facts().prefix);
-    return entry.second.is_deserted();
-  });
+  end_deserted_trackers(context);
   ask_for_departures(context);
 }
 

@@ -16,8 +16,8 @@ class Rollouts final : public Service {
   void on_command(Context& context, CommandId id, const StepRollout& step);
   void on_command(Context& context, CommandId id, const ControlRollout& control);
   void on_command(Context& context, CommandId id, const ListRollouts& list);
-  void on_command(Context& context, CommandId id, const ResumeEphemeralParticipants& last);
-  std::vector<EphemeralParticipant> read(const ReadEphemeralParticipants& question, Time now) const;
+  void on_command(Context& context, CommandId id, const ResumeRolloutParticipants& last);
+  std::vector<RolloutParticipant> read(const ReadRolloutParticipants& question, Time now) const;
   ReadRolloutVersion::Answer read(const ReadRolloutVersion& question, Time now) const;
 
   void meet(ServiceRegistry& registry) override { registry_ = &registry; }
@@ -33,8 +33,11 @@ class Rollouts final : public Service {
   void hash(component::HashArchive& archive) override;
 
  private:
+  bool on_census(Context& context, const Origin& origin, ByteView body);
+  bool on_departures(Context& context, const Origin& origin, ByteView body);
   void note_departure(const Context& context, const component::Outcome& outcome);
   void ask_for_departures(Context& context);
+  void end_deserted_trackers(const Context& context);
   void end_barred_sessions(Context& context);
   // Null: there are too many.
   Tracker* track(const std::string& prefix);

@@ -259,8 +259,23 @@ void Tracker::announce(Context& context) {
   context.out.notify({context.now, RolloutChanged{std::move(summary)}});
 }
 
+wire::RolloutCensus Tracker::answer_census(const Context& context) {
+  refresh(context);
+  return census_.make_answer(context, facts_);
+}
+
+void Tracker::on_census(const Context& context, StreamId stream, const wire::RolloutCensus& answer) {
+  census_.on_answer(context, facts_, stream, answer);
+  note_change(context);
+}
+
 void Tracker::on_time(Context& context) {
-  if (context.now.steady < due_) return;
+  if (context.now.steady < next_deadline()) return;
+  if (context.now.steady >= due_) review(context);
+  census_.on_time(context, facts_);
+}
+
+void Tracker::review(Context& context) {
   is_stale_ = true;
   refresh(context);
   const auto is_over = [](const Verdict& verdict) {

@@ -3,6 +3,7 @@
 // others do.
 #pragma once
 
+#include "services/rollout/census.h"
 #include "services/rollout/ledger.h"
 #include "services/rollout/roster.h"
 
@@ -11,7 +12,7 @@ namespace hearsay::services::rollout {
 class Tracker {
  public:
   Tracker(ServiceRegistry& services, const std::string& prefix, FormerParticipants& former)
-      : ledger(services, prefix), services_(services), facts_{prefix}, roster_(former) {}
+      : ledger(services, prefix), services_(services), facts_{prefix}, roster_(former), census_(former) {}
 
   // None: the member has none any more.
   void on_report(const Context& context, const std::string& member, std::optional<Report> report);
@@ -19,7 +20,9 @@ class Tracker {
   void on_member(const Context& context, MemberId member);
   void note_change(const Context& context);
   void on_time(Context& context);
-  Time next_deadline() const { return due_; }
+  Time next_deadline() const { return std::min(due_, census_.next_deadline()); }
+  wire::RolloutCensus answer_census(const Context& context);
+  void on_census(const Context& context, StreamId stream, const wire::RolloutCensus& answer);
 
   // Brings the facts and verdicts up to date.
   void refresh(const Context& context);
@@ -38,6 +41,7 @@ class Tracker {
   const Ledger ledger;
 
  private:
+  void review(Context& context);
   void judge_again(const Context& context);
   bool is_halt_unsaved() const;
   void read_values(const Context& context);
@@ -56,6 +60,7 @@ class Tracker {
   Facts facts_;
   Verdicts verdicts_{};
   Roster roster_;
+  Census census_;
   bool is_stale_ = true;
   Time refreshed_at_{};
   bool has_new_values_ = true;

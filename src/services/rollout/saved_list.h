@@ -1,0 +1,13 @@
+// Which participants a node saves, so that it counts the same members after a restart (former_participants.h).
+#pragma once
+
+#include <vector>
+
+#include "services/rollout/facts.h"
+
+namespace hearsay::services::rollout {
+
+// Appends those that have reported. `saved` has the former participants already. `age`: of the facts.
+void append_to_saved_list(const Facts& facts, Duration age, WallTime now, std::vector<RolloutParticipant>& saved);
+
+}  // namespace hearsay::services::rollout
