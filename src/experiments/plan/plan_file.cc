@@ -47,6 +47,7 @@ const std::vector<Key>& keys() {
       plan_row("cluster.voters", &ClusterPlan::voters, read_count),
       plan_row("cluster.services", &ClusterPlan::services, read_count),
       plan_row("cluster.ephemeral", &ClusterPlan::ephemeral, read_count),
+      plan_row("cluster.without_sync", &ClusterPlan::without_sync, read_count),
       plan_row("cluster.seed", &ClusterPlan::seed, read_count),
       plan_row("cluster.for", &ClusterPlan::duration, read_duration),
       plan_row("cluster.settle_max", &ClusterPlan::settle_max, read_duration),

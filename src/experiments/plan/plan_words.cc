@@ -39,6 +39,7 @@ std::string plan_words(const sim::ClusterPlan& plan) {
   if (plan.voters > 0) words += " --voters " + std::to_string(plan.voters);
   if (plan.ephemeral > 0) words += " --ephemeral " + std::to_string(plan.ephemeral);
   if (plan.services > 0) words += " --services " + std::to_string(plan.services);
+  if (plan.without_sync > 0) words += " --set cluster.without_sync=" + std::to_string(plan.without_sync);
   if (plan.disk_delay != usual_plan.disk_delay)
     words += " --set cluster.disk_delay=" + base::duration_text(plan.disk_delay);
   for (const sim::Zone& zone : plan.zones)

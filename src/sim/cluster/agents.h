@@ -38,6 +38,7 @@ class Agents final : public SimulatedCluster::Driver {
   // ---- for features ----
 
   WithdrawnKeys withdrawn_keys;
+  std::map<Place, Duration> last_barred;  // when an operator's bar from rollouts was last in force
 
   const ClusterPlan& plan() const { return plan_; }
   SimulatedCluster& cluster() { return cluster_; }

@@ -43,6 +43,9 @@ void add_size_errors(const ClusterPlan& plan, std::vector<ConfigFault>& errors) 
 void add_feature_errors(const ClusterPlan& plan, std::vector<ConfigFault>& errors) {
   if (plan.thief && !plan.identities)
     errors.push_back({"cluster.thief", "there is no identity to steal", "switch identities on"});
+  if (plan.without_sync > plan.nodes / 2)
+    errors.push_back({"cluster.without_sync", "only every second node can be without a sync",
+                      "use at most " + std::to_string(plan.nodes / 2)});
   if (plan.limited_roles && !plan.identities)
     errors.push_back({"cluster.limited_roles", "only identities have roles", "switch identities on"});
   if (plan.identities && !can_have_identities(plan))

@@ -48,6 +48,7 @@ struct ClusterPlan {
   bool identities = false;                             // the nodes adopt identities once all have joined
   bool thief = false;                                  // ... and somebody lies with a stolen one
   bool limited_roles = false;                          // ... and only the first one may write every key
+  std::size_t without_sync = 0;                        // this many nodes take no part in rollouts: n1, n3, ...
 };
 bool has_data_dirs(const ClusterPlan& plan);
 bool has_fault(const ClusterPlan& plan, Fault::What what);

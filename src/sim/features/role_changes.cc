@@ -22,6 +22,7 @@ class RoleChanges final : public Feature {
   }
 
   void each_second() override {
+    if (barred_ && is_barred_) agents_.last_barred[*barred_] = agents_.clock();
     if (!agents_.plan().limited_roles || !agents_.runs(0)) return;
     maybe_bar_or_readmit();
     if (!member_) return pick_member();
@@ -48,6 +49,7 @@ class RoleChanges final : public Feature {
     if (bars) std::erase(role.write, "rollout:*");
     const std::string name = name_of(*barred_);
     agents_.say(0, bars ? "bars " + name + " from rollouts" : "lets " + name + " take part in rollouts again");
+    agents_.last_barred[*barred_] = now;
     agents_.ask(0, Certify{name, role});
   }
 

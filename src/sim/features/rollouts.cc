@@ -105,6 +105,7 @@ class StagedVersions final : public Feature {
     }
     const auto [entry, is_new] = machines_.try_emplace(place, agents_, place, versions_, promises_);
     RolledMachine& machine = entry->second;
+    if (!has_sync(place)) return watch(place);
     if (is_new && may_have_own_files_ && rng_.chance(0.5)) machine.directory.present = kLocalVersion;
     machine.sync.emplace(machine, StepRollout{.prefix = kRolledPrefix,
                                               .stages = kRolloutStages,
@@ -183,7 +184,7 @@ class StagedVersions final : public Feature {
   std::string disagreement(const std::vector<Place>& together) override {
     if (!is_used_ || agents_.plan().patience == Duration{}) return {};
     std::vector<Place> taking_part = together;
-    std::erase_if(taking_part, [this](Place place) { return machines_.at(place).is_barred; });
+    std::erase_if(taking_part, [this](Place place) { return machines_.at(place).is_barred || !has_sync(place); });
     for (const Place place : taking_part) {
       const RolledMachine& machine = machines_.at(place);
       // The members that had all keys are gone, and it says so.
@@ -201,6 +202,7 @@ class StagedVersions final : public Feature {
   }
 
  private:
+  bool has_sync(Place place) const { return place % 2 == 0 || place / 2 >= agents_.plan().without_sync; }
   bool is_member(Place place) const { return agents_.runs(place) && !agents_.node(place).info().has_left; }
 
   void write(Place place, RolledVersion version) {
@@ -219,10 +221,8 @@ class StagedVersions final : public Feature {
            !node.read(ListKv{kRolledPrefix}).empty();
   }
 
-  void step(Place place) {
+  void ask_for_status(Place place) {
     RolledMachine& machine = machines_.at(place);
-    if (!machine.sync) return;
-    if (!is_set_up(place)) return agents_.later(place, kStepPause, [this, place] { step(place); });
     agents_.ask(place, ListRollouts{}, [this, place, &machine](const CommandDone& done) {
       if (done.error) return;
       for (const Rollout& status : answer_in<ListRollouts>(done.answer)) {
@@ -231,6 +231,20 @@ class StagedVersions final : public Feature {
         promises_.on_status(place, status);
       }
     });
+  }
+
+  // An operator may also look at an agent that takes no part.
+  void watch(Place place) {
+    ask_for_status(place);
+    promises_.on_told_good(place, machines_.at(place).status.good);
+    agents_.later(place, kStepPause, [this, place] { watch(place); });
+  }
+
+  void step(Place place) {
+    RolledMachine& machine = machines_.at(place);
+    if (!machine.sync) return;
+    if (!is_set_up(place)) return agents_.later(place, kStepPause, [this, place] { step(place); });
+    ask_for_status(place);
     StepRollout next = machine.sync->next_step();
     if (!machine.is_healthy()) next.unhealthy = "it is broken";
     agents_.ask(place, next, [this, place, &machine](const CommandDone& done) {

@@ -458,6 +458,34 @@ ClusterPlan with_restarting_rack(base::Rng rng, ClusterPlan plan) {
   return plan;
 }
 
+// Less than half of the nodes are cut off, and restart or are wiped one after the other, often before they have
+// noticed the cut. Then they get a new version.
+ClusterPlan with_rack_restarting_in_turn(base::Rng rng, ClusterPlan plan) {
+  using What = Fault::What;
+  plan.nodes = std::max<std::size_t>(plan.nodes, 5);
+  const std::size_t rack = 2 + rng.bounded((plan.nodes - 3) / 2);
+  plan.ephemeral = rng.bounded(plan.nodes - rack + 1);
+  plan.without_sync = rng.chance(0.3) ? 1 + rng.bounded(plan.nodes / 2) : 0;
+  plan.voters = 0;
+  Fault cut{.what = What::cut, .at = any_of(rng, seconds(20), seconds(30)), .place = rack - 1};
+  Duration next = cut.at + any_of(rng, -seconds(3), seconds(25));
+  for (Place place = 0; place < rack; ++place) {
+    static constexpr What kEnds[] = {What::stop, What::stop, What::restart, What::power_off, What::wipe};
+    Fault end{.what = kEnds[rng.bounded(std::size(kEnds))], .at = next, .place = place};
+    end.lasts = any_of(rng, seconds(1), seconds(3));
+    plan.faults.push_back(end);
+    next = end_of(end) + any_of(rng, seconds(1), seconds(8));
+  }
+  next += any_of(rng, Duration{}, seconds(70));
+  plan.faults.push_back({.what = What::rollout, .at = next, .place = rng.bounded(rack)});
+  cut.lasts = next + seconds(50) - cut.at;
+  plan.faults.push_back(cut);
+  choose_identities(plan);
+  plan.thief = false;
+  set_times(plan, end_of(cut));
+  return plan;
+}
+
 }  // namespace
 
 // Tests name seeds that have found bugs. So a new choice gets a random stream of its own, which leaves the other
@@ -469,6 +497,8 @@ ClusterPlan all_swarm_plan(std::uint64_t seed) {
   plan.data_dirs = true;
   choose_agents_and_network(rng, plan);
   if (seed % 30 == 1) return with_restarting_rack(rng, plan);
+  if (seed % 60 == 32) return with_rack_restarting_in_turn(rng, plan);
+  if (seed % 60 == 48) plan.without_sync = 1 + rng.bounded(plan.nodes / 2);
   // In some plans members are away for longer than deletions are remembered.
   const bool is_long = rng.chance(0.2);
   if (is_long) plan.config.kv.tombstone_age = plan.config.state.tombstone_age = std::chrono::minutes(1);

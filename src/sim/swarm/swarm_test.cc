@@ -104,6 +104,12 @@ TEST(Swarm, seeds_that_once_failed_do_not_fail_again) {
 
 TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
   static constexpr std::pair<std::uint64_t, const char*> kFound[] = {
+      {1884951, "wiped agents took themselves for a new cluster, although an old member probed one of them"},
+      {65192, "a wiped agent was the only participant on its side of a cut, and took itself for the fleet"},
+      {72932, "the same"},
+      {71552, "a restarted agent forgot a member that was barred for a moment"},
+      {103772, "a forgotten member did not count again when it got its permission back"},
+      {1912162, "late gossip of a member's start brought its instance back after its next crash"},
       {6, "a prune ended the nodes on which a query was open"},
       {81, "news of a member's later run came after the prune of an earlier one"},
       {287, "the gossiped copy of a query came after its end, and was handled again"},
@@ -247,9 +253,9 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
   }
 }
 
-TEST(Swarm, a_rack_that_restarts_in_turn_after_it_has_noticed_a_cut_reports_no_success) {
+TEST(Swarm, a_rack_that_restarts_in_turn_behind_a_cut_reports_no_success) {
   using std::chrono::seconds;
-  for (const int first_stop : {60, 75}) {
+  for (const int first_stop : {28, 34, 38, 48, 60, 75}) {
     for (const std::uint32_t ephemeral : {0u, 5u}) {
       ClusterPlan plan = all_swarm_plan(1877911);  // n0 and n1 of seven are cut off after 27 s
       plan.ephemeral = ephemeral;
