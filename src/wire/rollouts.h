@@ -23,6 +23,8 @@ struct RolloutDepartures {
 // and for each member its name (likewise) and seconds u32.
 struct RolloutCensus {
   static constexpr std::size_t kMembersMax = 20'000;
+  // As `absent_seconds`: it has left or shut down, so a machine with its name is not a further one.
+  static constexpr std::uint32_t kHasLeft = UINT32_MAX;
   enum class Coverage : std::uint8_t {
     provisional,  // in a request, and in the answer of a member that is still finding that out itself
     partial,      // the sender has begun with an empty list, so it may never have met a member that is not listed

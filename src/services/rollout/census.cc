@@ -26,15 +26,25 @@ Duration time_in_cluster(const Context& context) {
 }
 
 // Invalid: no member that could answer is up.
-MemberId member_heard_last(const Context& context) {
+template <class Predicate>
+MemberId member_heard_last(const Context& context, Predicate is_wanted) {
   const table::MemberTable& members = context.members;
   MemberId last;
   for (const MemberId id : members.order()) {
     const table::Row& row = members.row(id);
     if (members.is_self(id) || !table::is_up(row.verdict) || !component::speaks_hearsay(context, id)) continue;
-    if (!last.valid() || row.last_contact > members.row(last).last_contact) last = id;
+    if ((!last.valid() || row.last_contact > members.row(last).last_contact) && is_wanted(id)) last = id;
   }
   return last;
+}
+
+// Every second try goes to a member without a sync, or new machines could keep asking each other.
+MemberId pick_neighbor(const Context& context, const Facts& facts, unsigned tries) {
+  const auto has_no_sync = [&](MemberId id) {
+    return !facts.member(std::string(context.members.name(id))).is_known();
+  };
+  const MemberId outsider = tries % 2 == 1 ? member_heard_last(context, has_no_sync) : MemberId{};
+  return outsider.valid() ? outsider : member_heard_last(context, [](MemberId) { return true; });
 }
 
 }  // namespace
@@ -73,7 +83,7 @@ void Census::on_time(Context& context, const Facts& facts) {
   // Usually the first participant answers.
   const bool needs_neighbor = !former_->has_resumed(facts.prefix) && neighbors_asked_ < kNeighborsAskedMax &&
                               (!peer.valid() || !asked_at_.empty());
-  const MemberId neighbor = needs_neighbor ? member_heard_last(context) : MemberId{};
+  const MemberId neighbor = needs_neighbor ? pick_neighbor(context, facts, neighbors_asked_) : MemberId{};
   if (!peer.valid() && !neighbor.valid()) return;
   if (peer.valid()) {
     ask(context, facts, peer, Asked::participant);
@@ -107,6 +117,10 @@ wire::RolloutCensus Census::make_answer(const Context& context, const Facts& fac
   for (const auto& [name, member] : facts.members) {
     if (is_in_fleet(facts, name)) add(name, member.absent_for);
   }
+  for (const std::string& name : former_->left_lately()) {
+    if (answer.members.size() < wire::RolloutCensus::kMembersMax)
+      answer.members.push_back({name, wire::RolloutCensus::kHasLeft});
+  }
   return answer;
 }
 
@@ -116,8 +130,13 @@ void Census::on_answer(const Context& context, Facts& facts, StreamId stream, co
   const bool is_final = request->asked == Asked::participant && answer.coverage != Coverage::provisional;
   if (!is_final && request->asked != Asked::neighbor) return;
   FormerParticipants::LastUp listed;
-  for (const auto& member : answer.members)
-    listed.emplace(member.name, context.now.wall - std::chrono::seconds(member.absent_seconds));
+  for (const auto& member : answer.members) {
+    if (member.absent_seconds == wire::RolloutCensus::kHasLeft) {
+      former_->note_leave(std::string(member.name));
+    } else {
+      listed.emplace(member.name, context.now.wall - std::chrono::seconds(member.absent_seconds));
+    }
+  }
 
   FormerParticipants::LastUp& former = former_->of(facts.prefix);
   was_answer_complete_ = is_final && answer.coverage == Coverage::complete;
@@ -130,7 +149,8 @@ void Census::on_answer(const Context& context, Facts& facts, StreamId stream, co
   if (!std::ranges::all_of(former, [&](const auto& entry) { return listed.contains(entry.first); })) return;
   // It has yet to hear of these new machines, such as this one.
   for (const auto& [name, member] : facts.members) {
-    if (member.is_up() && !member.report.is_resumed && !listed.contains(name)) replace_one_former(context, former);
+    const bool is_new = !member.report.is_resumed && !listed.contains(name) && !former_->has_left_lately(name);
+    if (member.is_up() && is_new) replace_one_former(context, former);
   }
   facts.has_census = true;
   requests_.clear();

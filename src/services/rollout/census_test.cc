@@ -15,12 +15,13 @@ class CensusTest : public tests::ComponentFixture {
     facts.members["n2"] = {.presence = Presence::up, .report = {.prefix = "web/", .format = kReportFormat}};
   }
   void save(const std::string& name) { former.resume({{"web/", name, now().wall}}, now().wall); }
-  // The member that is asked lists n2 and "listed".
+  // The member that is asked lists n2 and "listed", and has seen "left" leave.
   void ask_and_get(Coverage coverage) {
     auto now_context = context();
     census.on_time(now_context, facts);
     const StreamId stream = std::get<component::Outbox::Request>(out->items().at(0)).stream;
-    census.on_answer(now_context, facts, stream, {"", coverage, {{"n2"}, {"listed"}}});
+    census.on_answer(now_context, facts, stream,
+                     {"", coverage, {{"n2"}, {"listed"}, {"left", wire::RolloutCensus::kHasLeft}}});
   }
   std::string counted() const {
     std::string names;
@@ -69,6 +70,18 @@ TEST_F(CensusTest, members_that_are_known_only_by_name_are_passed_on_with_their_
   ASSERT_EQ(answer.members.size(), 2u);
   EXPECT_EQ(answer.members[0].name, "saved");
   EXPECT_EQ(answer.members[0].absent_seconds, 90u);
+}
+
+TEST_F(CensusTest, a_new_machine_replaces_a_listed_member) {
+  facts.members["new"] = facts.members["n2"];
+  ask_and_get(Coverage::complete);
+  EXPECT_EQ(counted(), "");
+}
+
+TEST_F(CensusTest, a_new_machine_with_a_name_that_the_peer_has_seen_leave_replaces_nobody) {
+  facts.members["left"] = facts.members["n2"];
+  ask_and_get(Coverage::complete);
+  EXPECT_EQ(counted(), "listed;");
 }
 
 }  // namespace

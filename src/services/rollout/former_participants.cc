@@ -21,13 +21,17 @@ void FormerParticipants::resume(const std::vector<RolloutParticipant>& saved, Wa
 
 void FormerParticipants::forget(const std::string& name) {
   for (auto& [prefix, last_up] : by_prefix_) last_up.erase(name);
-  constexpr std::size_t kForgottenMax = 1024;
-  if (!was_forgotten(name)) forgotten_.push_back(name);
-  if (forgotten_.size() > kForgottenMax) forgotten_.pop_front();
+  note_leave(name);
 }
 
-bool FormerParticipants::was_forgotten(const std::string& name) const {
-  return std::ranges::find(forgotten_, name) != forgotten_.end();
+void FormerParticipants::note_leave(const std::string& name) {
+  constexpr std::size_t kLeavesKept = 256;
+  if (!has_left_lately(name)) left_lately_.push_back(name);
+  if (left_lately_.size() > kLeavesKept) left_lately_.pop_front();
+}
+
+bool FormerParticipants::has_left_lately(const std::string& name) const {
+  return std::ranges::find(left_lately_, name) != left_lately_.end();
 }
 
 void FormerParticipants::expire(WallTime now) {

@@ -31,7 +31,9 @@ class FormerParticipants {
   // It has left or shut down, so it counts for no prefix.
   void forget(const std::string& name);
   // A new machine with such a name only takes its own place again.
-  bool was_forgotten(const std::string& name) const;
+  bool has_left_lately(const std::string& name) const;
+  void note_leave(const std::string& name);
+  const std::deque<std::string>& left_lately() const { return left_lately_; }
   // Forgets those that have been absent for too long to count.
   void expire(WallTime now);
   // Without those, too.
@@ -41,7 +43,7 @@ class FormerParticipants {
   std::map<std::string, LastUp> by_prefix_;
   std::set<std::string> resumed_;
   std::set<std::string> whole_;
-  std::deque<std::string> forgotten_;  // the latest ones
+  std::deque<std::string> left_lately_;
 };
 
 }  // namespace hearsay::services::rollout

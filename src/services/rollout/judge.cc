@@ -293,12 +293,12 @@ class Judge {
       const std::string where = found == facts_.members.end() ? "there" : "on " + found->first;
       return block(Cause::too_few_members,
                    "this agent has joined members that miss half of their cluster or more; see the status " +
-                       where + ", or use `hearsay force-leave` if they are gone");
+                       where + ", and skip those that are gone");
     }
     const std::string names = facts_.missed.empty() ? "" : " (" + base::listed(facts_.missed) + ")";
-    block(Cause::too_few_members, "since its start, this agent misses half of its cluster or more" + names +
-                                      "; it may be cut off, so use `hearsay rollout skip` or `hearsay force-leave` "
-                                      "only for members that are gone");
+    block(Cause::too_few_members,
+          "since its start, this agent misses half of its cluster or more" + names +
+              "; it may be cut off, so use `hearsay rollout skip` only for members that are gone");
   }
 
   void describe_missing_share() {

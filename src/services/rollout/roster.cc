@@ -260,7 +260,7 @@ void replace_one_former(const Context& context, FormerParticipants::LastUp& form
 
 void Roster::on_first_report(const Context& context, Facts& facts, const std::string& name, const Report& report) {
   FormerParticipants::LastUp& former = former_->of(facts.prefix);
-  const bool is_back = former.erase(name) > 0 || former_->was_forgotten(name);
+  const bool is_back = former.erase(name) > 0 || former_->has_left_lately(name);
   if (is_back || (report.turns == 0 && replace_one_that_is_down(facts))) return;
   if (!report.is_resumed) replace_one_former(context, former);
 }
