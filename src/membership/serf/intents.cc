@@ -115,6 +115,14 @@ void take_as_verdict(Context& context, const Origin& origin, std::string_view pr
       {table::DeadClaim{pruned, Incarnation{members.row(subject).incarnation}, members.name(accuser)}, evidence});
 }
 
+// Whether the member is down or unreachable, and neither it nor its zone has been heard since that time.
+bool is_silent_since(const table::MemberTable& members, MemberId id, Time since) {
+  if (members.is_far(id))
+    return members.is_unreachable(id) && members.zones().of(id)->cut_off_since.value_or(kNever) <= since;
+  const table::Row& row = members.row(id);
+  return table::status_of(row) == Status::failed && row.intent != Intent::joining && row.last_contact < since;
+}
+
 void tell_on(Context& context, const Origin& origin, std::string_view subject) {
   if (origin.verbatim.empty()) return;
   context.rumors.push(broadcast::RumorClass::intent, broadcast::Audience::all, subject, origin.verbatim);
@@ -122,16 +130,15 @@ void tell_on(Context& context, const Origin& origin, std::string_view subject) {
 
 }  // namespace
 
-// A third zone may have heard the member's last update, whose higher incarnation then undoes the leave. But that is
-// no sign of life if the member's zone has been silent since before the command.
-void Intents::renew_leaves_behind_cuts(Context& context) {
+// Another node may have heard the member's last update, whose higher incarnation then undoes the leave. That is no
+// sign of life.
+void Intents::renew_undone_leaves(Context& context) {
   const table::MemberTable& members = context.members;
   while (const auto name = returns_in_doubt_.take_due(context.now.steady)) {
-    const auto forced = forced_behind_cuts_.extract(*name);
+    const auto forced = forced_at_.extract(*name);
     const MemberId id = members.find(*name);
-    if (forced.empty() || !id.valid() || !members.is_unreachable(id)) continue;
-    if (members.zones().of(id)->cut_off_since.value_or(kNever) > forced.mapped()) continue;
-    static_cast<void>(force_leave(context, members.name(id), false));  // it cannot fail for an unreachable member
+    if (forced.empty() || !id.valid() || !is_silent_since(members, id, forced.mapped())) continue;
+    static_cast<void>(force_leave(context, members.name(id), false));  // it cannot fail for such a member
   }
 }
 
@@ -315,7 +322,7 @@ std::optional<Error> Intents::force_leave(Context& context, std::string_view nam
     Evidence command;
     command.source = Evidence::Source::command;
     component::declare_left(context, name, command);
-    forced_behind_cuts_[std::string(name)] = context.now.steady;
+    forced_at_[std::string(name)] = context.now.steady;
   }
   const Status status = table::status_of(context.members.row(id));
   if (status == Status::alive || status == Status::suspect) {
@@ -324,6 +331,7 @@ std::optional<Error> Intents::force_leave(Context& context, std::string_view nam
                  status == Status::alive ? "make it leave itself with `hearsay leave` there, or end its agent first"
                                          : "wait until it has refuted or failed"};
   }
+  if (!context.members.is_far(id)) forced_at_[std::string(name)] = context.now.steady;
   const LamportTime time = clock_->tick();
   table::Claim claim{IntentClaim{context.members.name(id), time, Intent::leaving, prune}, {}};
   claim.evidence.source = Evidence::Source::command;
@@ -338,7 +346,7 @@ std::optional<Error> Intents::force_leave(Context& context, std::string_view nam
 
 void Intents::on_outcome(Context& context, const Outcome& outcome) {
   const auto* forget = std::get_if<table::ForgetClaim>(&outcome.claim->body);
-  if (forget != nullptr && outcome.accepted()) forced_behind_cuts_.erase(forget->name);
+  if (forget != nullptr && outcome.accepted()) forced_at_.erase(forget->name);
   if (forget != nullptr && forget->prunes && outcome.accepted()) {
     const LamportTime now{clock_->reading().value - 1};
     return remember(context, forget->name, now, kEarlyPruneKept, outcome.claim->evidence);
@@ -357,8 +365,12 @@ void Intents::on_outcome(Context& context, const Outcome& outcome) {
   if (!context.members.contains(outcome.member)) return;
   const std::string_view name = context.members.name(outcome.member);
   // If it really runs, its zone is back long before this time.
-  if (outcome.what == MemberChange::What::joined && forced_behind_cuts_.contains(name))
+  if (outcome.what == MemberChange::What::joined && context.members.is_far(outcome.member) &&
+      forced_at_.contains(name))
     returns_in_doubt_.set(std::string(name), context.after(3 * context.config.zones.timeout));
+  if (outcome.what == MemberChange::What::failed && !context.members.is_far(outcome.member) &&
+      forced_at_.contains(name))
+    returns_in_doubt_.set(std::string(name), context.now.steady);
   const auto waiting = outcome.appeared ? kept_.find(name) : kept_.end();
   if (waiting != kept_.end() && waiting->second.intent == Intent::joining)
     end_prune(context, name, waiting->second.time);
@@ -396,7 +408,7 @@ void Intents::prune(Context& context, const Outcome& outcome) {
 }
 
 void Intents::on_time(Context& context) {
-  renew_leaves_behind_cuts(context);
+  renew_undone_leaves(context);
   while (const auto due = expire_.take_due(context.now.steady)) kept_.erase(*due);
   context.members.prunes().expire(context.now.steady);
   prune_expires_ = context.members.prunes().next_deadline();

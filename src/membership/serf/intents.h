@@ -94,7 +94,7 @@ class Intents {
   // Records the prune and applies it, unless the member has joined since.
   void remember(component::Context& context, std::string_view name, LamportTime time, Duration keep,
                 const Evidence& evidence);
-  void renew_leaves_behind_cuts(component::Context& context);
+  void renew_undone_leaves(component::Context& context);
   void prune(component::Context& context, const component::Outcome& outcome);
   bool keep(component::Context& context, const table::IntentClaim& intent);
 
@@ -102,8 +102,8 @@ class Intents {
   SignedLeaves signed_leaves_;
   std::map<std::string, Kept, std::less<>> kept_;
   base::Timers<std::string> expire_;  // of the kept intents
-  // When this node forced each unreachable member to leave, and when it checks those that are listed again.
-  std::map<std::string, Time, std::less<>> forced_behind_cuts_;
+  // When this node forced each member to leave, and when it checks those that are listed again.
+  std::map<std::string, Time, std::less<>> forced_at_;
   base::Timers<std::string> returns_in_doubt_;
   Time prune_expires_ = kNever;
   bool has_joined_ = false;  // and announced it, since the start

@@ -110,6 +110,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {71552, "a restarted agent forgot a member that was barred for a moment"},
       {103772, "a forgotten member did not count again when it got its permission back"},
       {1912162, "late gossip of a member's start brought its instance back after its next crash"},
+      {1920282, "a late update of a crashed member undid a forced leave in its own zone"},
       {6, "a prune ended the nodes on which a query was open"},
       {81, "news of a member's later run came after the prune of an earlier one"},
       {287, "the gossiped copy of a query came after its end, and was handled again"},
