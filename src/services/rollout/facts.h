@@ -91,7 +91,9 @@ struct Facts {
     const auto found = members.find(name);
     return found == members.end() ? unknown : found->second;
   }
-  bool is_present_good() const { return !good.version.empty() && present.version == good.version; }
+  // An empty name stands for no version, so it matches nothing.
+  bool is_good(const std::string& version) const { return !version.empty() && version == good.version; }
+  bool is_present_good() const { return is_good(present.version); }
   // The run that operators see and control.
   const Run& shown() const { return is_present_good() ? good : present; }
   // An operator has said to continue that run without this member.

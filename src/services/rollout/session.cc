@@ -94,7 +94,7 @@ Session::Session(std::string self, const StepRollout& first)
 // tell.
 void Session::judge_crash(const Input& in) {
   crash_judged_by_ = std::min(crash_judged_by_, later(in.now, kStepMax));
-  const bool had_ended = report_.passed == in.facts.good.version;
+  const bool had_ended = in.facts.is_good(report_.passed);
   if (!had_ended && in.facts.blocked_by != Rollout::Cause::none && in.now < crash_judged_by_) return;
   has_crashed_after_passing_ = false;
   had_ended ? move(in, Event::withdrawal) : fail_trial(report_, kCrashed);
@@ -134,6 +134,7 @@ void Session::move(const Input& in, Event event) {
 RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts, const Verdicts& verdicts) {
   const Input in{now, step, facts, verdicts};
   take_result(step);
+  const bool had_fallback = !report_.fallback.empty();
   report_.is_isolated = !facts.knows_fleet;
   report_.misses_members = report_.is_isolated ? facts.misses_members : misses_most_participants(facts, verdicts);
   report_.awaits_former = facts.awaits_former;
@@ -154,6 +155,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
     move(in, Event::withdrawal);  // a record counts even if others are missing
     report_.passed.clear();
   }
+  CHECK(!had_fallback || !report_.fallback.empty());  // or it would take the next version without a turn
   task_ = choose_task(in);
   CHECK(!task_.is_trial || is_trying(report_.phase));
   CHECK(!is_trying(report_.phase) || task_.version == report_.tried);
@@ -319,7 +321,7 @@ void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
   if (has_own_files && verdict.course == Verdict::Course::take_now && !member_retrying(in.facts).empty()) return;
   if (report_.trial != run.trial()) {
     // A second version must not send it through files that are older than the first.
-    if (report_.is_new && report_.phase == Phase::soaking && report_.has == in.facts.good.version)
+    if (report_.is_new && report_.phase == Phase::soaking && in.facts.is_good(report_.has))
       report_.fallback = report_.has;
     move(in, Event::new_trial);
     report_.trial = run.trial();
