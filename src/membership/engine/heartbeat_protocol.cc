@@ -82,6 +82,9 @@ bool HeartbeatProtocol::is_welcome(Context& context, const Origin& origin, const
   // A pruned member may still count us as alive, because we answer on TCP. Then it would never join again.
   if (!known && !sender.valid() && heartbeats_.forgotten().life_of(message.sender))
     heartbeats_.check_newcomer(context, message.sender, origin.from);
+  // An echo also goes to nodes that the sender has not accepted.
+  if (!sender.valid() && message.type != HearsayType::echo && !answers)
+    context.members.arrival().note_unknown_prober(message.sender, context.now.steady);
   if (!known && message.type == HearsayType::echo) exchange_.on_stranger(context, origin, message);
   if (!known || message.sender == context.config.name) {
     if (message.type != HearsayType::echo) context.counters.add(Count::dropped_unexpected);

@@ -205,10 +205,8 @@ MemberId Probe::on_message(Context& context, const Origin& origin, const wire::P
   }
   // Anybody can write any name into a ping. It is a sign of life only if it comes from that member's IP address.
   MemberId sender = context.members.find(ping.source_node);
-  if (!sender.valid() && !ping.node.empty()) {
-    context.members.arrival().unknown_prober = ping.source_node;
-    context.members.arrival().probed_at = context.now.steady;
-  }
+  if (!sender.valid() && !ping.node.empty())
+    context.members.arrival().note_unknown_prober(ping.source_node, context.now.steady);
   if (sender.valid() && !same_ip(origin.from, context.members.address(sender))) sender = {};
   // Rumors sent to a peer that pings repeatedly do not use up retransmissions.
   const bool again = !sender.valid() || context.now.steady - context.members.row(sender).last_contact <

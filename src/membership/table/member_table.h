@@ -38,9 +38,14 @@ struct Arrival {
   Time joined_at = kNever;    // when a peer first answered its join
   bool is_with_seed = false;  // a seed has turned out to be this node itself, or a member that has joined it
   std::size_t missed = 0;     // members from before its restart that are not in the table yet (join/former)
-  // The last node that has probed this one by name, but was not in the table.
+  // The last node that has probed this one by name or sent it heartbeats, but was not in the table.
   std::string unknown_prober;
   Time probed_at{};
+
+  void note_unknown_prober(std::string_view name, Time now) {
+    unknown_prober = name;
+    probed_at = now;
+  }
 };
 
 class MemberTable {
