@@ -50,7 +50,7 @@ Presence presence_of_barred(const table::MemberTable& members, MemberId id, cons
 // of may be that of an earlier run, and the member may have died of the version since.
 bool has_missed_return(const Facts& facts, const std::string& name, const Participant& member) {
   const auto& plan = facts.present.plan;
-  if (!plan || member.is_barred) return false;
+  if (!plan) return false;
   const auto noted = plan->started.find(name);
   return noted != plan->started.end() && noted->second > member.report.started;
 }
@@ -315,8 +315,10 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   if (id.valid()) note_restart_or_farewell(context, sighting, member, seen);
   const Time absent_since = std::min(seen.absent_since, now);
   Presence presence = presence_of(members, sighting, member, seen, now - absent_since);
-  if ((presence == Presence::departed || presence == Presence::stopped) && has_missed_return(facts, name, member))
+  if ((presence == Presence::departed || presence == Presence::stopped) && has_missed_return(facts, name, member)) {
     presence = status == Status::left || seems_failed(members, id) ? Presence::down : Presence::unsure;
+    if (member.is_barred) presence = Presence::removed;  // no report will come
+  }
   CHECK(presence != Presence::up || (member.is_reporting && !member.is_barred));
 
   // The time that a member was away does not count as time that it has let its turn wait.
@@ -344,7 +346,9 @@ void Roster::note_restart_or_farewell(const Context& context, const Sighting& si
   const bool is_later_run = row.incarnation != seen.incarnation && has_begun(member.report.phase);
   const bool leaves =
       row.verdict == table::Verdict::left && member.is_known() && !member.is_silent() && !is_later_run;
-  const bool says_farewell = leaves || members.has_said_farewell(sighting.id);
+  // Any other member would have reported its crash in that later run.
+  const bool may_hide_crash = member.is_barred && is_later_run;
+  const bool says_farewell = leaves || (members.has_said_farewell(sighting.id) && !may_hide_crash);
   if (says_farewell) seen.farewell_in = row.incarnation;
   // Reports of a later run may come through others while its zone is cut off from this node.
   const bool has_reported_again = row.incarnation > seen.farewell_in && !seen.has_ended_in_order;
