@@ -206,16 +206,13 @@ void find_unheard_members(const Context& context, Facts& facts) {
   add_doubts_of_others(context, facts);
 }
 
-// Machines that an autoscaler has switched off would otherwise pile up, until the living ones are less than half.
-// False: none is down.
-bool replace_one_that_is_down(Facts& facts) {
-  Participant* latest = nullptr;
-  for (auto& [name, member] : facts.members) {
-    if (member.presence != Presence::down || !member.is_known() || member.is_replaced) continue;
-    if (latest == nullptr || member.absent_for < latest->absent_for) latest = &member;
-  }
-  if (latest != nullptr) latest->is_replaced = true;
-  return latest != nullptr;
+FormerParticipants::LastUp::iterator first_that_is_down(const Context& context,
+                                                        FormerParticipants::LastUp& former) {
+  return std::ranges::find_if(former, [&](const auto& entry) { return !is_seen(context.members, entry.first); });
+}
+
+bool is_replaceable(const Facts& facts, const std::string& name, const Participant& member) {
+  return member.presence == Presence::down && !member.is_replaced && is_in_fleet(facts, name);
 }
 
 // Compares the members that this node still sees with those that it has lost in the same incident.
@@ -253,16 +250,25 @@ void judge_own_view(const Context& context, Facts& facts) {
 }  // namespace
 
 void replace_one_former(const Context& context, FormerParticipants::LastUp& former) {
-  const auto down =
-      std::ranges::find_if(former, [&](const auto& entry) { return !is_seen(context.members, entry.first); });
-  if (down != former.end()) former.erase(down);
+  if (const auto down = first_that_is_down(context, former); down != former.end()) former.erase(down);
 }
 
+// A new machine takes the place of one that is down. Otherwise those that an autoscaler has switched off would pile
+// up, until the living ones are less than half. A plan counts each member that any node counts, so all nodes must
+// pick the same one. They pick by name, because they notice failures in different orders.
 void Roster::on_first_report(const Context& context, Facts& facts, const std::string& name, const Report& report) {
   FormerParticipants::LastUp& former = former_->of(facts.prefix);
   const bool is_back = former.erase(name) > 0 || former_->has_left_lately(name);
-  if (is_back || (report.turns == 0 && replace_one_that_is_down(facts))) return;
-  if (!report.is_resumed) replace_one_former(context, former);
+  if (is_back) return;
+  const auto known = std::ranges::find_if(facts.members, [&](const auto& entry) {
+    return report.turns == 0 && is_replaceable(facts, entry.first, entry.second);
+  });
+  const auto listed = report.is_resumed ? former.end() : first_that_is_down(context, former);
+  if (known != facts.members.end() && (listed == former.end() || known->first < listed->first)) {
+    known->second.is_replaced = true;
+  } else if (listed != former.end()) {
+    former.erase(listed);
+  }
 }
 
 void Roster::on_report(const Context& context, Facts& facts, const std::string& name,

@@ -44,6 +44,21 @@ TEST_F(RolloutRoster, saved_participants_count_until_they_report_or_a_new_machin
   EXPECT_EQ(facts.former.size(), 1u);
 }
 
+TEST_F(RolloutRoster, new_machines_replace_the_same_members_however_this_node_has_learned_of_them) {
+  const auto down_for = [](int seconds) {
+    return Participant{.absent_for = std::chrono::seconds(seconds), .report = {.prefix = "web/"}};
+  };
+  facts.members = {{"job-1", down_for(2)}, {"job-3", down_for(1)}};
+  former.resume({{"web/", "job-2", now().wall}}, now().wall);
+  add(2);
+  report("n2", 1);
+  EXPECT_TRUE(facts.member("job-1").is_replaced);
+  add(3);
+  report("n3", 1);
+  EXPECT_TRUE(facts.former.empty());
+  EXPECT_FALSE(facts.member("job-3").is_replaced);
+}
+
 TEST_F(RolloutRoster, a_new_machine_with_the_name_of_one_that_has_left_replaces_no_other) {
   former.resume({{"web/", "job-1", now().wall}}, now().wall);
   former.forget("n2");
