@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "services/rollout/permission.h"
 #include "services/rollout/queue.h"
 #include "services/rollout/roster.h"
 #include "wire/encoded.h"
@@ -72,7 +73,8 @@ void Census::ask(Context& context, const Facts& facts, MemberId member, Asked as
       context.out.request(context.members.address(member), context.after(context.config.swim.stream_timeout),
                           wire::OnStream{ByteView(request).subspan(1)});
   if (requests_.size() == kCensusRequestsKept) requests_.erase(requests_.begin());
-  requests_.push_back({stream, asked});
+  const std::string name(context.members.name(member));
+  requests_.push_back({stream, asked, permission_of(context, name, facts.prefix) == Permission::allowed});
 }
 
 void Census::on_time(Context& context, const Facts& facts) {
@@ -133,7 +135,8 @@ void Census::on_answer(const Context& context, Facts& facts, StreamId stream, co
   for (const auto& member : answer.members) {
     if (member.absent_seconds == wire::RolloutCensus::kHasLeft) {
       former_->note_leave(std::string(member.name));
-    } else {
+    } else if (request->may_take_part ||
+               permission_of(context, std::string(member.name), facts.prefix) != Permission::unknown) {
       listed.emplace(member.name, context.now.wall - std::chrono::seconds(member.absent_seconds));
     }
   }

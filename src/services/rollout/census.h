@@ -3,6 +3,7 @@
 //
 // Only a participant can shorten the list, because that needs the permission to take part. A node without a saved
 // list also asks whichever member it has heard last, because it may be the only participant on its side of a cut.
+// If that member lacks the permission, only names with a certificate count, so that it cannot make up a majority.
 #pragma once
 
 #include <map>
@@ -33,6 +34,7 @@ class Census {
   struct Request {
     StreamId stream;
     Asked asked = Asked::participant;
+    bool may_take_part = true;
   };
   void ask(component::Context& context, const Facts& facts, MemberId member, Asked asked);
   // Invalid: no other participant knows the fleet.

@@ -1,10 +1,11 @@
 #include "services/rollout/roster.h"
-#include "services/rollout/queue.h"
 
 #include <algorithm>
 
 #include "base/check.h"
 #include "membership/component/ephemeral.h"
+#include "services/rollout/permission.h"
+#include "services/rollout/queue.h"
 
 namespace hearsay::services::rollout {
 namespace {
@@ -21,17 +22,10 @@ bool seems_failed(const table::MemberTable& members, MemberId id) {
   return status == Status::failed || (status != Status::left && members.is_unreachable(id));
 }
 
-// The table forgets ephemeral members, but their certificates stay.
-bool is_barred(const Context& context, const std::string& name, const std::string& prefix) {
-  if (context.keys == nullptr) return false;
-  const trust::Records& records = context.keys->records;
-  const auto forbids = [&](wire::KeyId key) {
-    const wire::Record* certificate = records.certificate(key);
-    return certificate != nullptr && !trust::allows(certificate->role, {trust::Resource::rollout, prefix});
-  };
-  if (const MemberId id = context.members.find(name); id.valid()) return forbids(context.key_of(id));
-  const std::vector<wire::KeyId> keys = records.keys_of(name);
-  return !keys.empty() && std::ranges::all_of(keys, forbids);
+// Losing its certificate gives a member no permission back.
+bool is_barred(const Context& context, const Facts& facts, const std::string& name) {
+  const Permission permission = permission_of(context, name, facts.prefix);
+  return permission == Permission::unknown ? facts.member(name).is_barred : permission == Permission::barred;
 }
 
 // A barred member no longer counts. If it falls silent, the version may still be the cause.
@@ -313,7 +307,7 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   if (!id.valid()) member.is_reporting = false;
   // The report of a barred member is dropped, so only those without one need the look-up.
   const bool was_barred = member.is_barred;
-  member.is_barred = !member.is_reporting && is_barred(context, name, facts.prefix);
+  member.is_barred = !member.is_reporting && is_barred(context, facts, name);
   if (was_barred && !member.is_barred && member.presence == Presence::removed) member.presence = Presence::down;
   const bool is_there = status == Status::alive && member.is_reporting && !members.is_unreachable(id);
 
@@ -403,7 +397,7 @@ void Roster::update_former(const Context& context, Facts& facts) {
   facts.former.clear();
   for (const auto& [name, last_up] : former_->of(facts.prefix)) {
     // A barred member counts again if it gets the permission back.
-    if (!is_barred(context, name, facts.prefix)) facts.former.insert(name);
+    if (!is_barred(context, facts, name)) facts.former.insert(name);
   }
 }
 

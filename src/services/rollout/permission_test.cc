@@ -1,0 +1,62 @@
+// What roles mean for the members that a rollout counts.
+#include "services/rollout/permission.h"
+
+#include "services/rollout/census.h"
+#include "services/rollout/roster.h"
+#include "support/component_fixture.h"
+#include "support/openssl_aead.h"
+#include "support/records_fixture.h"
+
+namespace hearsay::services::rollout::test {
+
+// The members m10 and m11 have certificates.
+class RolloutPermission : public tests::ComponentFixture {
+ protected:
+  struct Admitter final : records_test::TrustRecords {
+    void TestBody() override {}
+  };
+
+  RolloutPermission() {
+    config.family = Family::heartbeat;  // so that all members speak hearsay's protocol
+    keys.records = admitter.founded();
+  }
+  Context with_keys() {
+    Context made = context();
+    made.keys = &keys;
+    return made;
+  }
+  void bar(unsigned member) { admitter.give_role(keys.records, 2, member, {"kv:other/"}); }
+
+  Admitter admitter;
+  tests::OpensslAead aead;
+  tests::CountingNonces nonces;
+  trust::Keys keys{admitter.crypto, aead, nonces};
+  FormerParticipants former;
+  Facts facts{.prefix = "web/"};
+};
+
+TEST_F(RolloutPermission, a_barred_member_does_not_count_again_when_it_is_revoked) {
+  Roster roster(former);
+  roster.on_report(with_keys(), facts, "m10", Report{.prefix = "web/", .format = kReportFormat});
+  EXPECT_EQ(facts.member("m10").presence, Presence::down);
+  bar(10);
+  roster.refresh(with_keys(), facts);
+  EXPECT_EQ(facts.member("m10").presence, Presence::removed);
+  admitter.revoke(keys.records, 2, 10);
+  roster.refresh(with_keys(), facts);
+  EXPECT_EQ(facts.member("m10").presence, Presence::removed);
+}
+
+TEST_F(RolloutPermission, a_barred_member_cannot_make_up_participants) {
+  submit(alive("m10", 1, 10));
+  bar(10);
+  Census census(former);
+  Context asking = with_keys();
+  census.on_time(asking, facts);
+  const StreamId stream = std::get<component::Outbox::Request>(out->items().at(0)).stream;
+  census.on_answer(asking, facts, stream, {"", wire::RolloutCensus::Coverage::complete, {{"m11"}, {"made-up"}}});
+  EXPECT_TRUE(former.of("web/").contains("m11"));
+  EXPECT_FALSE(former.of("web/").contains("made-up"));
+}
+
+}  // namespace hearsay::services::rollout::test
