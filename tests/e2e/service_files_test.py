@@ -360,6 +360,16 @@ def test_the_command_registers_the_services_beside_one_that_exceeds_a_limit(clus
     assert agent.api("GET", "/v1/instances/short")["checks"][0]["notes"] == "kept"
 
 
+def test_the_command_shortens_ids_and_names_of_checks_that_are_too_long(cluster):
+    agent, file = cluster.hearsay("n1").start(), cluster.directory / "web.json"
+    checks = [{"id": "€" * 700 + end, "name": "n" * 2000, "ttl": "1h", "status": "passing"} for end in "ab"]
+    file.write_text(json.dumps({"service": {"name": "web", "checks": checks}}))
+    warnings = agent.ask("service", "register", "--file", str(file)).stderr
+    all_find([agent], {"web"})
+    ids = {check["id"] for check in agent.api("GET", "/v1/instances/web")["checks"]}
+    assert len(ids) == 2 and all(f'so it becomes "{new}"' in warnings for new in ids)
+
+
 def test_notes_give_way_if_the_services_of_a_file_do_not_fit(cluster):
     file, names = cluster.directory / "web.json", {f"web{number}" for number in range(60)}
     check = {"ttl": "1h", "status": "passing", "notes": "n" * 30_000}

@@ -4,6 +4,9 @@
 
 #include "agent/config/published_size.h"
 #include "agent/config/service_files.h"
+#include "base/hex.h"
+#include "base/sha256.h"
+#include "base/utf8.h"
 
 namespace hearsay::cli {
 namespace {
@@ -11,6 +14,7 @@ namespace {
 namespace json = boost::json;
 
 constexpr const char* kUseServiceFiles = "let the agent read the file, with the setting service_files";
+constexpr std::size_t kShortenedBytes = 100;
 
 json::object body_of(const agent::ServiceDefinition& service) {
   json::object body = agent::definition_view(service);
@@ -22,6 +26,28 @@ json::object body_of(const agent::ServiceDefinition& service) {
 std::optional<Error> excess_of(const agent::ServiceDefinition& service) {
   if (const auto read = agent::read_service(body_of(service), agent::Source::api); !read) return read.error();
   return fault_of(agent::least_published(service));
+}
+
+// The hash at the end keeps texts apart that begin alike.
+std::string shortened(const std::string& text) {
+  const std::string ending = "-" + base::to_hex(base::sha256(as_bytes(text))).substr(0, 16);
+  std::string_view rest = text;
+  while (text.size() - rest.size() < kShortenedBytes) base::take_rune(rest);
+  return text.substr(0, text.size() - rest.size()) + ending;
+}
+
+void shorten_check_names(agent::ServiceDefinition& service, std::vector<std::string>& warnings) {
+  const auto shorten = [&](std::string& text, const std::string& what) {
+    if (text.size() <= agent::kCheckIdBytesMax) return;
+    text = shortened(text);
+    warnings.push_back("the " + what + " of a check of the service \"" + service.instance.id + "\" has more than " +
+                       std::to_string(agent::kCheckIdBytesMax) + " bytes, so it becomes \"" + text +
+                       "\"; to keep it, " + kUseServiceFiles);
+  };
+  for (agent::CheckDefinition& check : service.checks) {
+    shorten(check.id, "id");
+    shorten(check.name, "name");
+  }
 }
 
 // One service that the agent would refuse must not keep the others from being registered.
@@ -37,7 +63,9 @@ void make_acceptable(agent::ServiceDefinition& service, std::vector<std::string>
     service.instance.address.clear();
     make_critical("address", *error);
   }
-  if (excess_of(service) && agent::drop_notes(service))
+  shorten_check_names(service, warnings);
+  if (!excess_of(service)) return;
+  if (agent::drop_notes(service))
     warnings.push_back(subject + " is too large with the notes of its checks, so they are left out");
   if (const auto excess = excess_of(service)) {
     service.checks.clear();
