@@ -185,8 +185,11 @@ class StagedVersions final : public Feature {
     if (!is_used_ || agents_.plan().patience == Duration{}) return {};
     std::vector<Place> taking_part = together;
     std::erase_if(taking_part, [this](Place place) { return machines_.at(place).is_barred || !has_sync(place); });
-    for (const Place place : taking_part) {
+    if (taking_part.empty()) return {};
+    // Members without a sync must show the same result.
+    for (const Place place : together) {
       const RolledMachine& machine = machines_.at(place);
+      if (machine.is_barred) continue;
       // The members that had all keys are gone, and it says so.
       const Node& node = agents_.node(place);
       const bool lacks_keys = node.read(ReadCopyState{}) != CopyState::complete || node.read(ReadKvOverflow{});
