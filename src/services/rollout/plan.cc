@@ -121,17 +121,18 @@ class Revision {
       const Participant& member = facts_.member(name);
       if (queue_.passed == 0 && !plan_.absent.contains(name) && !plan_.gone.contains(name))
         plan_.added.insert(name);
-      if (!member.may_be_up()) plan_.absent.insert(name);
+      if (!member.may_be_up() && !plan_.removed.contains(name)) plan_.absent.insert(name);
       if (!member.is_up() || !(has_room || is_trying(member.phase_in(trial_)))) continue;
       append_member(plan_, name, member);
       plan_.absent.erase(name);
       plan_.gone.erase(name);
+      plan_.removed.erase(name);
     }
   }
 
   void stop_counting_the_departed() {
     for (const auto& [name, member] : facts_.members) {
-      if (member.presence == Presence::removed) plan_.absent.erase(name);
+      if (member.presence == Presence::removed && plan_.absent.erase(name) > 0) plan_.removed.insert(name);
       if (member.presence == Presence::departed && plan_.absent.erase(name) > 0) plan_.gone.insert(name);
     }
   }
