@@ -5,8 +5,6 @@
 namespace hearsay::services::rollout {
 namespace {
 
-Run first_run_of(const std::string& version) { return {version, id_of({version, ""})}; }
-
 // Whether this member has a version to protect, or has taken part before this one came.
 bool has_past_before(const Report& report, const std::string& version) {
   const auto is_another = [&](const std::string& held) {
@@ -17,6 +15,8 @@ bool has_past_before(const Report& report, const std::string& version) {
 }
 
 }  // namespace
+
+Run first_run_of(const std::string& version) { return {version, id_of({version, ""})}; }
 
 // An isolated node cannot know what the others have.
 bool is_present_first(const Facts& facts) {

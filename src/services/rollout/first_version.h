@@ -9,6 +9,8 @@
 
 namespace hearsay::services::rollout {
 
+// The run that a version has while there is no good one, without its records.
+Run first_run_of(const std::string& version);
 // The present version is such a one, and is not recorded yet.
 bool is_present_first(const Facts& facts);
 // The last good version is such a one.

@@ -4,6 +4,7 @@
 
 #include "hearsay/kv_signed.h"
 #include "services/kv/questions.h"
+#include "services/rollout/first_version.h"
 #include "services/rollout/plan.h"
 #include "services/rollout_keys.h"
 
@@ -149,6 +150,10 @@ std::set<std::string> Ledger::trials_of_other_runs(const Run& run, const KvVersi
     read_run(other);
     trials.insert(other.trial());
   }
+  // Wiped members may have taken it for a first version, which has no plan.
+  Run first = first_run_of(run.version);
+  read_run(first);
+  if (first.id != run.id && !first.halt && first.orders.attempt == 0) trials.insert(first.trial());
   return trials;
 }
 
