@@ -152,7 +152,7 @@ void Census::on_answer(const Context& context, Facts& facts, StreamId stream, co
   if (!std::ranges::all_of(former, [&](const auto& entry) { return listed.contains(entry.first); })) return;
   // It has yet to hear of these new machines, such as this one.
   for (const auto& [name, member] : facts.members) {
-    const bool is_new = !member.report.is_resumed && !listed.contains(name) && !former_->has_left_lately(name);
+    const bool is_new = !member.report.is_resumed() && !listed.contains(name) && !former_->has_left_lately(name);
     if (member.is_up() && is_new) replace_one_former(context, former);
   }
   facts.has_census = true;

@@ -85,6 +85,15 @@ bool is_in_fleet(const Facts& facts, const std::string& name) {
          (member.is_up() || !facts.is_skipped(name));
 }
 
+bool may_have_forgotten_trial(const Facts& facts, const std::string& name) {
+  const auto& plan = facts.present.plan;
+  if (!plan || !plan->started.contains(name)) return false;
+  const Participant& member = facts.member(name);
+  const bool has_tried_again = member.report.tried == plan->version;
+  return !has_tried_again &&
+         std::min(member.report.first_start(), member.known_since_start) > plan->started.at(name);
+}
+
 Queue planned_queue(const Facts& facts) {
   const Run& run = facts.present;
   const Plan& plan = run.plan.value();

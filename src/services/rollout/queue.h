@@ -52,6 +52,9 @@ bool is_behind(const Report& report, const Facts& facts);
 bool is_counted(const Participant& member, Duration version_age);
 // Whether this member has reported, and must still count after a restart, here or on a node that asks.
 bool is_in_fleet(const Facts& facts, const std::string& name);
+// The member has lost its disk since the run that the plan names, and this node never had a report of that run. So
+// neither of them can tell whether the version has killed it.
+bool may_have_forgotten_trial(const Facts& facts, const std::string& name);
 // Those that most members ask for; of two, those with the smaller first stage.
 std::string common_stages(const Facts& facts);
 

@@ -41,9 +41,9 @@ struct Report {
   Phase phase = Phase::waiting;
   std::string note{};
   std::uint32_t format = 0;
-  std::uint32_t turns = 0;    // that it has ever announced
-  std::uint64_t started = 0;  // grows with each start of its agent or sync
-  bool is_resumed = false;    // this is not the first such start, so the machine is not new
+  std::uint32_t turns = 0;         // that it has ever announced
+  std::uint64_t started = 0;       // grows with each start of its agent or sync
+  std::uint64_t resumed_from = 0;  // the first such start with its disk; 0: that is the present one
 
   // Further versions.
   std::string fallback{};  // that it goes back to
@@ -75,6 +75,8 @@ struct Report {
   std::vector<std::string> confirms{};  // Verdict::stage_id and Verdict::announcements
 
   // It has other files than those of its trial.
+  bool is_resumed() const { return resumed_from != 0; }
+  std::uint64_t first_start() const { return is_resumed() ? resumed_from : started; }
   bool can_go_back() const { return !is_new || fallback == kLocalVersion; }
   bool operator==(const Report&) const = default;
   void each(auto field) {
@@ -87,7 +89,7 @@ struct Report {
     field("format", format);
     field("turns", turns);
     field("started", started);
-    field("resumed", is_resumed);
+    field("resumed", resumed_from);
     field("fallback", fallback);
     field("tried", tried);
     field("passed", passed);

@@ -257,7 +257,7 @@ void Roster::on_first_report(const Context& context, Facts& facts, const std::st
   const auto known = std::ranges::find_if(facts.members, [&](const auto& entry) {
     return report.turns == 0 && is_replaceable(facts, entry.first, entry.second);
   });
-  const auto listed = report.is_resumed ? former.end() : first_that_is_down(context, former);
+  const auto listed = report.is_resumed() ? former.end() : first_that_is_down(context, former);
   if (known != facts.members.end() && (listed == former.end() || known->first < listed->first)) {
     known->second.is_replaced = true;
   } else if (listed != former.end()) {
@@ -277,7 +277,10 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
   if (report) {
     if (!member.is_known() || report->trial != member.report.trial || report->phase != member.report.phase)
       seen_[name].phase_at = context.now.steady;
-    if (!member.is_known()) on_first_report(context, facts, name, *report);
+    if (!member.is_known()) {
+      member.known_since_start = report->started;
+      on_first_report(context, facts, name, *report);
+    }
     // This changes only with a restart, and decoding the tags for each report would be slow.
     if (const MemberId id = context.members.find(name); id.valid() && !was_up)
       member.is_ephemeral = component::is_ephemeral(context.members, id);
@@ -315,7 +318,8 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   if (id.valid()) note_restart_or_farewell(context, sighting, member, seen);
   const Time absent_since = std::min(seen.absent_since, now);
   Presence presence = presence_of(members, sighting, member, seen, now - absent_since);
-  if ((presence == Presence::departed || presence == Presence::stopped) && has_missed_return(facts, name, member)) {
+  const bool seems_orderly = presence == Presence::departed || presence == Presence::stopped;
+  if (seems_orderly && (has_missed_return(facts, name, member) || may_have_forgotten_trial(facts, name))) {
     presence = status == Status::left || seems_failed(members, id) ? Presence::down : Presence::unsure;
     if (member.is_barred) presence = Presence::removed;  // no report will come
   }

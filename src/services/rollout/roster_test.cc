@@ -30,13 +30,28 @@ TEST_F(RolloutRoster, a_farewell_counts_only_with_a_report_of_the_run_that_the_p
   EXPECT_EQ(facts.member("n2").presence, Presence::departed);
 }
 
+TEST_F(RolloutRoster, the_end_of_a_wiped_member_counts_only_where_its_planned_run_is_known) {
+  facts.present.plan = Plan{.version = "new", .stages = "1", .order = {"kept", "watched", "wiped"}};
+  for (const std::string& name : facts.present.plan->order) facts.present.plan->started[name] = 7;
+  const auto presence_after_end = [&](const std::string& name, std::uint64_t first_start) {
+    Report last{.prefix = "web/", .format = kReportFormat, .started = 9, .resumed_from = first_start};
+    last.has_ended = true;
+    roster.on_report(context(), facts, name, last);
+    return facts.member(name).presence;
+  };
+  report("watched", 7);
+  EXPECT_EQ(presence_after_end("kept", 7), Presence::departed);
+  EXPECT_EQ(presence_after_end("watched", 8), Presence::departed);
+  EXPECT_EQ(presence_after_end("wiped", 8), Presence::down);
+}
+
 TEST_F(RolloutRoster, saved_participants_count_until_they_report_or_a_new_machine_replaces_them) {
   former.resume({{"web/", "job-1", now().wall}, {"web/", "job-2", now().wall}, {"web/", "n2", now().wall}},
                 now().wall);
   for (std::uint8_t last = 2; last <= 4; ++last) add(last);
   report("n2", 1);
   EXPECT_FALSE(facts.knows_fleet);
-  roster.on_report(context(), facts, "n3", Report{.prefix = "web/", .format = kReportFormat, .is_resumed = true});
+  roster.on_report(context(), facts, "n3", Report{.prefix = "web/", .format = kReportFormat, .resumed_from = 1});
   roster.refresh(context(), facts);
   EXPECT_EQ(facts.former, (std::set<std::string>{"job-1", "job-2"}));
   report("n4", 1);

@@ -104,7 +104,7 @@ void Session::judge_crash(const Input& in) {
 // A counter alone would begin again on an empty disk, and a clock alone may be set back.
 void Session::on_start(WallTime now) {
   const auto seconds = std::max<std::int64_t>(now.time_since_epoch() / std::chrono::seconds(1), 0);
-  report_.is_resumed = report_.started != 0;
+  report_.resumed_from = report_.first_start();
   report_.started = std::max(report_.started + 1, static_cast<std::uint64_t>(seconds));
 }
 
@@ -176,7 +176,7 @@ void Session::take_result(const StepRollout& step) {
   if (Report saved = decode<Report>(step.memory);
       saved.is_edited && saved.prefix == step.prefix && report_.phase != Phase::failed) {
     saved.started = report_.started;
-    saved.is_resumed = report_.is_resumed;
+    saved.resumed_from = report_.resumed_from;
     report_ = std::move(saved);
     report_.format = kReportFormat;
     task_ = {};

@@ -109,6 +109,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1947360, "the farewell of a barred member hid that the version had killed its earlier run"},
       {1951850, "two nodes that disagreed on a forced leave revised a plan for ever"},
       {1962676, "a version killed a wiped member that took it for the first one, and then got a first stage"},
+      {1963174, "a member that the version had killed came back wiped, and its shutdown gave the first turn away"},
       {1884951, "wiped agents took themselves for a new cluster, although an old member probed one of them"},
       {65192, "a wiped agent was the only participant on its side of a cut, and took itself for the fleet"},
       {72932, "the same"},
