@@ -383,6 +383,18 @@ def test_notes_give_way_if_the_services_of_a_file_do_not_fit(cluster):
     all_find([reader, other], names)
 
 
+def test_longer_names_of_checks_cannot_take_the_room_of_health_reports(cluster):
+    agent, file = cluster.hearsay("n1", "--set", "state.node_bytes_max=8192").start(), cluster.directory / "web.json"
+
+    def register(name):
+        file.write_text(json.dumps({"service": {"name": "web", "checks": [{"name": name, "ttl": "1h", "status": "passing"}] * 10}}))
+        return agent.ask("service", "register", "--file", str(file), check=False)
+
+    assert register("short").returncode == 0
+    assert "node_bytes_max" in register("n" * 850).stderr
+    all_find([agent], {"web"})
+
+
 def test_configured_and_registered_services_are_all_found_if_only_their_notes_do_not_fit(cluster):
     check = {"ttl": "1h", "status": "passing", "notes": "n" * 30_000}
     names = [f"web{number}" for number in range(50)]

@@ -65,13 +65,14 @@ bool only_reports(const std::vector<CheckResult>& before, const std::vector<Chec
   });
 }
 
-// Without a new result, longer notes are a change of the definition.
-bool only_adds_notes(const std::vector<CheckResult>& before, const std::vector<CheckResult>& after) {
+// Without a new result, longer names or notes are a change of the definition.
+bool only_adds_text(const std::vector<CheckResult>& before, const std::vector<CheckResult>& after) {
   const auto has_same_result = [](const CheckResult& old, const CheckResult& check) {
     return old.id == check.id && old.health == check.health;
   };
   const auto needs_no_room = [](const CheckResult& old, const CheckResult& check) {
-    return check.kind == kMaintenanceCheck || check.kind == kProcessCheck || check.notes.size() <= old.notes.size();
+    return check.kind == kMaintenanceCheck || check.kind == kProcessCheck ||
+           check.name.size() + check.notes.size() <= old.name.size() + old.notes.size();
   };
   return std::ranges::equal(before, after, has_same_result) && !std::ranges::equal(before, after, needs_no_room);
 }
@@ -121,7 +122,7 @@ void Catalogue::on_command(Context& context, CommandId id, const RegisterService
   const auto before = index_.find(self_, key);
   const bool is_urgent = before && catalogue::encode_facts(*before) == facts &&
                          only_reports(before->checks, instance.checks) &&
-                         (before->health != instance.health || !only_adds_notes(before->checks, instance.checks));
+                         (before->health != instance.health || !only_adds_text(before->checks, instance.checks));
   // What has not changed gets no new version, and is not sent.
   const std::vector<StateWrite> writes{{facts_key(key), facts},
                                        {health_key(key), catalogue::encode_health(instance)}};
