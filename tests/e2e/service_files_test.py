@@ -368,6 +368,7 @@ def test_the_command_shortens_ids_and_names_of_checks_that_are_too_long(cluster)
     all_find([agent], {"web"})
     ids = {check["id"] for check in agent.api("GET", "/v1/instances/web")["checks"]}
     assert len(ids) == 2 and all(f'so it becomes "{new}"' in warnings for new in ids)
+    assert "this id of 2101 bytes" in agent.ask("service", "report", checks[0]["id"], "passing", check=False).stderr
 
 
 def test_notes_give_way_if_the_services_of_a_file_do_not_fit(cluster):

@@ -27,9 +27,12 @@ std::string quoted_id(std::string_view id) { return "\"" + api::printable(id) + 
 // `all` has the ids that there are.
 template <class ById>
 Error unknown_id(const std::string& what, std::string_view id, const ById& all, bool hides_ids) {
-  Error error{Errc::not_found, "there is no " + what + " with the id " + quoted_id(id.substr(0, kCheckIdBytesMax)),
+  const bool is_too_long = id.size() > kCheckIdBytesMax;
+  const std::string shown =
+      is_too_long ? "this id of " + std::to_string(id.size()) + " bytes" : "the id " + quoted_id(id);
+  Error error{Errc::not_found, "there is no " + what + " with " + shown,
               "`hearsay service list` shows those of this member"};
-  if (hides_ids || all.size() > kSuggestedIdsMax || id.size() > kCheckIdBytesMax) return error;
+  if (hides_ids || all.size() > kSuggestedIdsMax || is_too_long) return error;
   std::vector<std::string_view> ids;
   for (const auto& entry : all) {
     if (!entry.first.empty()) ids.push_back(entry.first);
