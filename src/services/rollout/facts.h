@@ -8,6 +8,9 @@
 
 namespace hearsay::services::rollout {
 
+// For the report of a member that is up, and has just joined or restarted.
+inline constexpr Duration kReportWait = std::chrono::seconds(15);
+
 enum class Presence : std::uint8_t {
   up,
   unsure,    // it is suspect, or its report has yet to arrive

@@ -74,9 +74,9 @@ struct Report {
   std::string failure{};                // what that one has reported, until the halt is recorded
   std::vector<std::string> confirms{};  // Verdict::stage_id and Verdict::announcements
 
-  // It has other files than those of its trial.
   bool is_resumed() const { return resumed_from != 0; }
   std::uint64_t first_start() const { return is_resumed() ? resumed_from : started; }
+  // It has other files than those of its trial.
   bool can_go_back() const { return !is_new || fallback == kLocalVersion; }
   bool operator==(const Report&) const = default;
   void each(auto field) {

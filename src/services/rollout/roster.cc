@@ -10,12 +10,8 @@
 namespace hearsay::services::rollout {
 namespace {
 
-// For the report of a member that is up, and has just joined or restarted.
-constexpr Duration kReportWait = std::chrono::seconds(15);
 // A plan that names a member may arrive after that member is forgotten.
 constexpr Duration kRemembered = std::chrono::minutes(1);
-// In one report. The others follow when these are skipped.
-constexpr std::size_t kUnheardReportedMax = 16;
 
 bool seems_failed(const table::MemberTable& members, MemberId id) {
   const Status status = table::status_of(members.row(id));
@@ -67,139 +63,6 @@ std::set<std::string> expected_members(const Context& context, const Facts& fact
   return names;
 }
 
-bool is_seen(const table::MemberTable& members, MemberId id) {
-  return members.row(id).verdict == table::Verdict::alive && !members.is_unreachable(id);
-}
-
-bool is_seen(const table::MemberTable& members, const std::string& name) {
-  const MemberId id = members.find(name);
-  return id.valid() && is_seen(members, id);
-}
-
-std::vector<std::string> missed_members(const Context& context, const Facts& facts) {
-  std::vector<std::string> names;
-  for (const MemberId id : context.members.order()) {
-    const table::Row& row = context.members.row(id);
-    if (is_seen(context.members, id) || table::is_leaving_or_left(row)) continue;
-    const std::string name(context.members.name(id));
-    if (!facts.is_skipped(name) && context.now.steady - row.status_since < kAbsenceCounted) names.push_back(name);
-  }
-  return names;
-}
-
-// A node that has restarted with its data directory knows whom it misses. So does a new one that lost the members
-// of its cluster soon after its join. If it has no records, it may only have been too late to get them.
-bool knows_whom_it_misses(const Context& context, const Facts& facts) {
-  const table::MemberTable& members = context.members;
-  const Time joined_at = members.arrival().joined_at;
-  const auto was_lost_early = [&](const std::string& name) {
-    return members.row(members.find(name)).status_since - joined_at < kRemembered;
-  };
-  return component::has_restarted(context) ||
-         (facts.good.version.empty() && joined_at != kNever && std::ranges::any_of(facts.missed, was_lost_early));
-}
-
-// A member that this node does not know probes it. So it may have lost its disk, and only look like a new cluster.
-bool is_expected_elsewhere(const Context& context, const Facts& facts) {
-  const table::Arrival& arrival = context.members.arrival();
-  return facts.good.version.empty() && !arrival.unknown_prober.empty() &&
-         !context.members.find(arrival.unknown_prober).valid() &&
-         context.now.steady - arrival.probed_at < kReportWait;
-}
-
-bool sees_most_members(const Context& context, const Facts& facts) {
-  const table::MemberTable& members = context.members;
-  const auto seen = std::ranges::count_if(members.order(), [&](MemberId id) { return is_seen(members, id); });
-  return static_cast<std::size_t>(seen) > members.arrival().missed + facts.missed.size();
-}
-
-// Members without a sync cannot outweigh those that are known to have had one.
-bool sees_most_participants(const Context& context, const Facts& facts) {
-  const auto missed =
-      std::ranges::count_if(facts.former, [&](const std::string& name) { return !is_seen(context.members, name); });
-  const auto reporting = std::ranges::count_if(facts.members, [&](const auto& entry) {
-    return entry.second.is_known() && is_seen(context.members, entry.first);
-  });
-  const auto seen = reporting + std::ssize(facts.former) - missed;
-  return missed == 0 || seen > missed;
-}
-
-// The reports of members that are down do not reach a node that has restarted. It needs the list of a member that
-// knows, or nobody around may miss most members.
-bool has_found_fleet(const Context& context, const Facts& facts) {
-  if (facts.blocked_by == Rollout::Cause::incomplete) return false;
-  // Release 0.4 answers no census, and begins a rollout whomever it misses.
-  const auto is_of_old_release = [](const auto& entry) {
-    return entry.second.is_up() && entry.second.report.format < kReportFormat;
-  };
-  if (facts.has_census || std::ranges::any_of(facts.members, is_of_old_release)) return true;
-  // It may have joined a remnant of the cluster, in this run or an earlier one. A new node has no count of its own,
-  // so it believes such a member even after that has gone down.
-  const auto misses = [&](const auto& entry) {
-    const auto& [name, member] = entry;
-    const bool is_believed =
-        member.is_up() || (!component::has_restarted(context) && std::ranges::count(facts.missed, name) > 0);
-    return name != context.config.name && member.report.misses_members && is_believed;
-  };
-  return !facts.misses_members && std::ranges::none_of(facts.members, misses);
-}
-
-// A member without a report may have no sync, or its report may be on its way.
-bool may_lack_reports(const Context& context, const Facts& facts) {
-  const table::MemberTable& members = context.members;
-  return std::ranges::any_of(members.order(), [&](MemberId id) {
-    return !members.is_self(id) && is_seen(members, id) && !facts.member(std::string(members.name(id))).is_known();
-  });
-}
-
-// Any member may write the plan, so it is not enough that the one with a doubt waits.
-void add_doubts_of_others(const Context& context, Facts& facts) {
-  std::set<std::string> names;
-  for (const auto& [name, member] : facts.members) {
-    const Report& report = member.report;
-    if (name == context.config.name || (!report.awaits_former && report.unheard.empty())) continue;
-    if (member.may_be_up()) {
-      facts.awaits_reports = facts.awaits_reports || report.awaits_former;
-      for (const std::string& missed : report.unheard) {
-        if (!facts.member(missed).is_known()) names.insert(missed);
-      }
-    } else if (member.presence != Presence::removed) {
-      names.insert(name);  // it cannot withdraw its doubt, so an operator decides
-    }
-  }
-  for (const std::string& name : names) {
-    if (!facts.is_skipped(name) && std::ranges::count(facts.unheard, name) == 0) facts.unheard.push_back(name);
-  }
-}
-
-// A member that has left starts again without any former members, but with its keys. Then only the writer's name
-// shows that there is another part of the cluster.
-bool misses_writer(const Context& context, const Facts& facts) {
-  const bool is_on_its_own = component::has_restarted(context) && context.members.arrival().joined_at == kNever;
-  return is_on_its_own && !facts.writer.empty() && !context.members.find(facts.writer).valid() &&
-         !facts.is_skipped(facts.writer);
-}
-
-// Members that have shut down do not count towards the share. So the others may have had a plan of their own, which
-// the returning ones would repeat with a second first stage.
-void find_unheard_members(const Context& context, Facts& facts) {
-  const table::MemberTable& members = context.members;
-  const Duration uptime = context.now.steady - members.self_row().status_since;
-  facts.awaits_reports = facts.awaits_former = false;
-  facts.unheard.clear();
-  facts.own_unheard.clear();
-  if (facts.present.plan || facts.is_present_good() || facts.written_ago <= uptime) return;
-  const auto has_reported = [&](const std::string& name) { return facts.member(name).is_known(); };
-  facts.unheard = missed_members(context, facts);
-  facts.awaits_former = members.arrival().missed > 0;
-  if (!facts.awaits_former && misses_writer(context, facts)) facts.unheard.push_back(facts.writer);
-  std::erase_if(facts.unheard, has_reported);
-  facts.awaits_reports = facts.awaits_former || (uptime < kReportWait && may_lack_reports(context, facts));
-  facts.own_unheard = facts.unheard;
-  facts.own_unheard.resize(std::min(facts.own_unheard.size(), kUnheardReportedMax));
-  add_doubts_of_others(context, facts);
-}
-
 FormerParticipants::LastUp::iterator first_that_is_down(const Context& context,
                                                         FormerParticipants::LastUp& former) {
   return std::ranges::find_if(former, [&](const auto& entry) { return !is_seen(context.members, entry.first); });
@@ -207,38 +70,6 @@ FormerParticipants::LastUp::iterator first_that_is_down(const Context& context,
 
 bool is_replaceable(const Facts& facts, const std::string& name, const Participant& member) {
   return member.presence == Presence::down && !member.is_replaced && is_in_fleet(facts, name);
-}
-
-// Compares the members that this node still sees with those that it has lost in the same incident.
-void judge_own_view(const Context& context, Facts& facts) {
-  Duration incident = kRemembered;
-  const std::string trial = facts.shown().trial();
-  for (const auto& [name, member] : facts.members) {
-    const bool is_current = has_begun(member.phase_in(trial));
-    if (member.is_silent() && is_current) incident = std::max(incident, member.absent_for + kRemembered);
-  }
-  std::size_t seen = 0;
-  std::size_t lost = 0;
-  for (const auto& [name, member] : facts.members) {
-    const bool is_missed = member.presence == Presence::down || member.presence == Presence::unsure;
-    if (is_missed && member.absent_for < incident && !facts.is_skipped(name)) ++lost;
-  }
-  const table::MemberTable& members = context.members;
-  for (const MemberId id : members.order()) {
-    const table::Row& row = members.row(id);
-    if (is_seen(members, id)) {
-      ++seen;
-    } else if (!table::is_leaving_or_left(row) && !members.has_said_farewell(id) &&
-               context.now.steady - row.status_since < incident &&
-               !facts.members.contains(std::string(members.name(id)))) {
-      ++lost;
-    }
-  }
-  const MemberId writer = members.find(facts.writer);
-  facts.sees_writer = writer.valid() && is_seen(members, writer);
-  facts.is_in_minority = lost > seen;
-  facts.is_alone = members.up() <= 1;
-  facts.is_cut_off = lost > 0 && facts.is_alone;
 }
 
 }  // namespace
@@ -405,23 +236,6 @@ void Roster::update_former(const Context& context, Facts& facts) {
   }
 }
 
-void Roster::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
-  facts.missed.clear();
-  facts.misses_members = false;
-  if (knows_fleet_) return;
-  facts.missed = missed_members(context, facts);
-  if (facts.has_whole_saved_list) {
-    std::erase_if(facts.missed, [&](const std::string& name) { return !facts.former.contains(name); });
-  }
-  facts.misses_members =
-      (!facts.has_whole_saved_list && knows_whom_it_misses(context, facts) && !sees_most_members(context, facts)) ||
-      !sees_most_participants(context, facts) || is_expected_elsewhere(context, facts);
-  for (const std::string& name : facts.former) {
-    if (!context.members.find(name).valid()) facts.missed.push_back(name);
-  }
-  facts.knows_fleet = knows_fleet_ = has_found_fleet(context, facts);
-}
-
 void Roster::refresh(const Context& context, Facts& facts) {
   update_former(context, facts);
   update_awaited(facts);
@@ -440,12 +254,7 @@ void Roster::refresh(const Context& context, Facts& facts) {
     return !member.is_reporting && !is_recent && !expected.contains(entry.first);
   });
   std::erase_if(seen_, [&](const auto& entry) { return !facts.members.contains(entry.first); });
-  judge_own_view(context, facts);
-  judge_knowledge_of_fleet(context, facts);
-  find_unheard_members(context, facts);
-  // When a partition ends, the members are back before their reports. A plan would then have only this node.
-  if (facts.misses_members && !facts.missed.empty()) reports_due_ = context.after(kReportWait);
-  if (context.now.steady < reports_due_ && may_lack_reports(context, facts)) facts.awaits_reports = true;
+  view_.refresh(context, facts);
 }
 
 }  // namespace hearsay::services::rollout

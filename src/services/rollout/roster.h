@@ -9,11 +9,9 @@
 
 #include "services/rollout/facts.h"
 #include "services/rollout/former_participants.h"
-#include "services/service.h"
+#include "services/rollout/own_view.h"
 
 namespace hearsay::services::rollout {
-
-using component::Context;
 
 // A new machine takes the place of one of these that is not up.
 void replace_one_former(const Context& context, FormerParticipants::LastUp& former);
@@ -48,7 +46,6 @@ class Roster {
   };
   void on_first_report(const Context& context, Facts& facts, const std::string& name, const Report& report);
   void update_former(const Context& context, Facts& facts);
-  void judge_knowledge_of_fleet(const Context& context, Facts& facts);
   void update_awaited(const Facts& facts);
   void observe(const Context& context, const Facts& facts, const std::string& name, Participant& member);
   static void note_restart_or_farewell(const Context& context, const Sighting& sighting, const Participant& member,
@@ -59,8 +56,7 @@ class Roster {
   FormerParticipants* former_;
   std::map<std::string, Seen> seen_;
   std::set<std::string> awaited_;  // by the last plan, if that was replaced before its end
-  bool knows_fleet_ = false;
-  Time reports_due_{};  // of the members that it has missed since its start
+  OwnView view_;
 };
 
 }  // namespace hearsay::services::rollout

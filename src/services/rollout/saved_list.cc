@@ -11,8 +11,6 @@ namespace {
 // If this node stops so soon after another member, the whole cluster may be shutting down. Then each member would
 // take itself and the slower ones for the fleet.
 constexpr Duration kCommonShutdown = std::chrono::seconds(30);
-// By then, the reports of all members have followed the first one.
-constexpr Duration kAllReportsWithin = std::chrono::seconds(15);
 
 bool knows_all_that_count(const Facts& facts, Duration age) {
   if (facts.has_whole_saved_list) return true;
@@ -20,7 +18,7 @@ bool knows_all_that_count(const Facts& facts, Duration age) {
     return !entry.second.is_known() && is_counted(entry.second, {}) && !facts.former.contains(entry.first);
   };
   const auto has_reported_long = [&](const auto& entry) {
-    return entry.second.is_known() && entry.second.reporting_for + age >= kAllReportsWithin;
+    return entry.second.is_known() && entry.second.reporting_for + age >= kReportWait;
   };
   return facts.knows_fleet && std::ranges::none_of(facts.members, is_only_in_plan) &&
          std::ranges::any_of(facts.members, has_reported_long);

@@ -1,0 +1,29 @@
+// How far this node can trust its own view of the fleet. To a node that is cut off, or has just started, a part of
+// the members looks like all of them.
+#pragma once
+
+#include "services/rollout/facts.h"
+#include "services/service.h"
+
+namespace hearsay::services::rollout {
+
+using component::Context;
+
+// The member is alive, and this node can reach it.
+bool is_seen(const table::MemberTable& members, MemberId id);
+bool is_seen(const table::MemberTable& members, const std::string& name);
+
+// Keeps the facts about whom this node misses, such as Facts::is_in_minority, knows_fleet and unheard.
+class OwnView {
+ public:
+  // REQUIRES: Facts::members and Facts::former are up to date.
+  void refresh(const Context& context, Facts& facts);
+
+ private:
+  void judge_knowledge_of_fleet(const Context& context, Facts& facts);
+
+  bool knows_fleet_ = false;
+  Time reports_due_{};  // of the members that it has missed since its start
+};
+
+}  // namespace hearsay::services::rollout
