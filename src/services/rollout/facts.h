@@ -30,7 +30,7 @@ struct Participant {
   std::string wiped_in{};     // a trial that it had begun, and knows nothing of any more
   bool is_reporting = false;  // that report is still published
   bool has_left = false;      // it has left the cluster, or is forgotten
-  bool is_replaced = false;   // it is down, and a new member has come since
+  bool is_replaced = false;   // it is down or suspect, and a new member has come since
   bool is_barred = false;     // its role does not allow it to take part
   bool is_ephemeral = false;
   std::uint64_t known_since_start = 0;  // Report::started of the first report that this node has got

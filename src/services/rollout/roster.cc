@@ -68,8 +68,12 @@ FormerParticipants::LastUp::iterator first_that_is_down(const Context& context,
   return std::ranges::find_if(former, [&](const auto& entry) { return !is_seen(context.members, entry.first); });
 }
 
-bool is_replaceable(const Facts& facts, const std::string& name, const Participant& member) {
-  return member.presence == Presence::down && !member.is_replaced && is_in_fleet(facts, name);
+// Empty: there is none.
+std::string first_replaceable(const Facts& facts, Presence presence) {
+  for (const auto& [name, member] : facts.members) {
+    if (member.presence == presence && !member.is_replaced && is_in_fleet(facts, name)) return name;
+  }
+  return {};
 }
 
 }  // namespace
@@ -85,12 +89,15 @@ void Roster::on_first_report(const Context& context, Facts& facts, const std::st
   FormerParticipants::LastUp& former = former_->of(facts.prefix);
   const bool is_back = former.erase(name) > 0 || former_->has_left_lately(name);
   if (is_back) return;
-  const auto known = std::ranges::find_if(facts.members, [&](const auto& entry) {
-    return report.turns == 0 && is_replaceable(facts, entry.first, entry.second);
-  });
   const auto listed = report.is_resumed() ? former.end() : first_that_is_down(context, former);
-  if (known != facts.members.end() && (listed == former.end() || known->first < listed->first)) {
-    known->second.is_replaced = true;
+  std::string known;
+  if (report.turns == 0) {
+    known = first_replaceable(facts, Presence::down);
+    // An autoscaler may be quicker than the failure detector. A suspect still counts until it turns out to be down.
+    if (known.empty() && listed == former.end()) known = first_replaceable(facts, Presence::unsure);
+  }
+  if (!known.empty() && (listed == former.end() || known < listed->first)) {
+    facts.members.at(known).is_replaced = true;
   } else if (listed != former.end()) {
     former.erase(listed);
   }

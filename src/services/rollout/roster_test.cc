@@ -1,5 +1,6 @@
 #include "services/rollout/roster.h"
 
+#include "services/rollout/queue.h"
 #include "support/component_fixture.h"
 
 namespace hearsay::services::rollout::test {
@@ -72,6 +73,16 @@ TEST_F(RolloutRoster, new_machines_replace_the_same_members_however_this_node_ha
   report("n3", 1);
   EXPECT_TRUE(facts.former.empty());
   EXPECT_FALSE(facts.member("job-3").is_replaced);
+}
+
+TEST_F(RolloutRoster, a_new_machine_replaces_a_member_that_is_still_suspect) {
+  facts.members["job-1"] = {.presence = Presence::unsure, .report = {.prefix = "web/"}};
+  add(2);
+  roster.on_report(context(), facts, "n2", Report{.prefix = "web/", .format = kReportFormat});
+  EXPECT_TRUE(is_in_fleet(facts, "job-1"));
+  roster.refresh(context(), facts);
+  EXPECT_EQ(facts.member("job-1").presence, Presence::down);
+  EXPECT_FALSE(is_in_fleet(facts, "job-1"));
 }
 
 TEST_F(RolloutRoster, a_new_machine_with_the_name_of_one_that_has_left_replaces_no_other) {
