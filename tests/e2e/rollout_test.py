@@ -266,6 +266,26 @@ def test_stopped_syncs_and_killed_ephemeral_members_count_until_they_are_replace
     assert "done: 2 members" in run(first, "kv put web/conf 4 --wait applied")
 
 
+def test_machines_that_are_killed_and_replaced_during_a_rollout_do_not_pile_up(fleet):
+    then = "while [ -e $HEARSAY_DIR/../hold ]; do sleep 0.1; done"
+    first, *others = fleet.in_order(3, then=then)
+    (first.home / "hold").touch()
+    run(first, "kv put web/conf 3")
+    wait_until("the first stage has begun", lambda: has(first) == "3")
+    for _ in range(2):
+        for one in others:
+            one.kill()
+        wait_until("they are down", lambda: all(first.status_of(one.name) == "failed" for one in others), 60)
+        others = [fleet.add() for _ in others]
+        for one in others:
+            fleet.sync(one, then=then)
+        for one in others:
+            wait_until("it has passed with the old version", lambda: "\npassed " in (one.home / "web/..rollout").read_text())
+        wait_until("only the living count", lambda: rollout(first)["needed"] == 2)
+    (first.home / "hold").unlink()
+    assert "done: 3 members" in run(first, "rollout status web/ --wait --timeout 60s")
+
+
 @pytest.mark.parametrize("is_cut_first", [False, True])
 @pytest.mark.parametrize("fleet", ["network_cluster"], indirect=True)
 def test_a_rack_that_restarts_without_the_ephemeral_members_reports_no_success(fleet, is_cut_first):

@@ -192,6 +192,18 @@ TEST_F(RolloutJudge, it_needs_half_of_those_that_have_not_ended_in_order) {
   EXPECT_EQ(verdict().due, Verdict::Due::good);
 }
 
+TEST_F(RolloutJudge, replaced_members_leave_the_plan_only_on_the_side_that_runs_the_version) {
+  set("ef", Presence::down);
+  facts.members.at("f").is_replaced = true;
+  facts.present.plan = revise_plan(facts);
+  EXPECT_EQ(verdict().queue.counted.size(), 6u);
+  set("a", Phase::soaking);
+  facts.present.plan = revise_plan(facts);
+  EXPECT_EQ(verdict().queue.counted.size(), 5u);
+  facts.members.at("f").is_replaced = false;
+  EXPECT_EQ(revise_plan(facts).absent, std::set<std::string>{"e"}) << "a node that has missed it must not undo it";
+}
+
 TEST_F(RolloutJudge, nothing_is_done_unless_somebody_has_passed) {
   for (auto& [name, member] : facts.members) member.report.excluded = "new";
   facts.present.plan = revise_plan(facts);

@@ -130,9 +130,21 @@ class Revision {
     }
   }
 
+  // A member that runs the version is watched, so no part of the cluster can continue without it.
+  bool is_tried_on_this_side() const {
+    return std::ranges::any_of(queue_.order, [this](const std::string& name) {
+      const Participant& member = facts_.member(name);
+      return member.is_up() && is_trying(member.phase_in(trial_));
+    });
+  }
+
   void stop_counting_the_departed() {
+    // Until then, members that seem replaced may be running the first stage behind a partition.
+    const bool may_remove_replaced = is_tried_on_this_side();
     for (const auto& [name, member] : facts_.members) {
-      if (member.presence == Presence::removed && plan_.absent.erase(name) > 0) plan_.removed.insert(name);
+      const bool is_replaced = may_remove_replaced && member.is_replaced && member.presence == Presence::down;
+      if ((member.presence == Presence::removed || is_replaced) && plan_.absent.erase(name) > 0)
+        plan_.removed.insert(name);
       if (member.presence == Presence::departed && plan_.absent.erase(name) > 0) plan_.gone.insert(name);
     }
   }

@@ -143,8 +143,8 @@ struct Plan {
   std::uint64_t began_ms = 0;      // when it was first written, if it was written again
   std::set<std::string> added{};   // the first edition lacked them, and they came before any member had passed
   std::map<std::string, std::uint64_t> started{};  // Report::started of those in `order`
-  // An operator has taken them out. A node that has missed that must not list them as absent again, or two nodes
-  // would revise the plan in turn for ever.
+  // An operator has taken them out, or new machines have replaced them. A node that has missed that must not list
+  // them as absent again, or two nodes would revise the plan in turn for ever.
   std::set<std::string> removed{};
   bool operator==(const Plan&) const = default;
   void each(auto field) {
