@@ -5,7 +5,7 @@
 
 #include "services/rollout/permission.h"
 #include "services/rollout/queue.h"
-#include "services/rollout/roster.h"
+#include "services/rollout/replacements.h"
 #include "wire/encoded.h"
 #include "wire/state.h"
 
@@ -117,7 +117,7 @@ wire::RolloutCensus Census::make_answer(const Context& context, const Facts& fac
   };
   for (const auto& [name, last_up] : former_->of(facts.prefix)) add(name, context.now.wall - last_up);
   for (const auto& [name, member] : facts.members) {
-    if (is_in_fleet(facts, name)) add(name, member.absent_for);
+    if (is_in_fleet(facts, name) && !member.is_replaced) add(name, member.absent_for);
   }
   for (const std::string& name : former_->left_lately()) {
     if (answer.members.size() < wire::RolloutCensus::kMembersMax)
@@ -150,11 +150,7 @@ void Census::on_answer(const Context& context, Facts& facts, StreamId stream, co
   if (!is_final) return;
   // The peer cannot say what has become of members that it has never met.
   if (!std::ranges::all_of(former, [&](const auto& entry) { return listed.contains(entry.first); })) return;
-  // It has yet to hear of these new machines, such as this one.
-  for (const auto& [name, member] : facts.members) {
-    const bool is_new = !member.report.is_resumed() && !listed.contains(name) && !former_->has_left_lately(name);
-    if (member.is_up() && is_new) replace_one_former(context, former);
-  }
+  adopt_replacements(context, facts, *former_, listed, was_answer_complete_);
   facts.has_census = true;
   requests_.clear();
   asked_at_.clear();

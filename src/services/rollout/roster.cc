@@ -6,6 +6,7 @@
 #include "membership/component/ephemeral.h"
 #include "services/rollout/permission.h"
 #include "services/rollout/queue.h"
+#include "services/rollout/replacements.h"
 
 namespace hearsay::services::rollout {
 namespace {
@@ -63,45 +64,7 @@ std::set<std::string> expected_members(const Context& context, const Facts& fact
   return names;
 }
 
-FormerParticipants::LastUp::iterator first_that_is_down(const Context& context,
-                                                        FormerParticipants::LastUp& former) {
-  return std::ranges::find_if(former, [&](const auto& entry) { return !is_seen(context.members, entry.first); });
-}
-
-// Empty: there is none.
-std::string first_replaceable(const Facts& facts, Presence presence) {
-  for (const auto& [name, member] : facts.members) {
-    if (member.presence == presence && !member.is_replaced && is_in_fleet(facts, name)) return name;
-  }
-  return {};
-}
-
 }  // namespace
-
-void replace_one_former(const Context& context, FormerParticipants::LastUp& former) {
-  if (const auto down = first_that_is_down(context, former); down != former.end()) former.erase(down);
-}
-
-// A new machine takes the place of one that is down. Otherwise those that an autoscaler has switched off would pile
-// up, until the living ones are less than half. A plan counts each member that any node counts, so all nodes must
-// pick the same one. They pick by name, because they notice failures in different orders.
-void Roster::on_first_report(const Context& context, Facts& facts, const std::string& name, const Report& report) {
-  FormerParticipants::LastUp& former = former_->of(facts.prefix);
-  const bool is_back = former.erase(name) > 0 || former_->has_left_lately(name);
-  if (is_back) return;
-  const auto listed = report.is_resumed() ? former.end() : first_that_is_down(context, former);
-  std::string known;
-  if (report.turns == 0) {
-    known = first_replaceable(facts, Presence::down);
-    // An autoscaler may be quicker than the failure detector. A suspect still counts until it turns out to be down.
-    if (known.empty() && listed == former.end()) known = first_replaceable(facts, Presence::unsure);
-  }
-  if (!known.empty() && (listed == former.end() || known < listed->first)) {
-    facts.members.at(known).is_replaced = true;
-  } else if (listed != former.end()) {
-    former.erase(listed);
-  }
-}
 
 void Roster::on_report(const Context& context, Facts& facts, const std::string& name,
                        std::optional<Report> report) {
@@ -117,7 +80,7 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
       seen_[name].phase_at = context.now.steady;
     if (!member.is_known()) {
       member.known_since_start = report->started;
-      on_first_report(context, facts, name, *report);
+      take_place(context, facts, *former_, name, *report);
     }
     // This changes only with a restart, and decoding the tags for each report would be slow.
     if (const MemberId id = context.members.find(name); id.valid() && !was_up)
@@ -251,7 +214,7 @@ void Roster::refresh(const Context& context, Facts& facts) {
   for (const std::string& name : expected) facts.members.try_emplace(name);
   for (auto& [name, member] : facts.members) {
     observe(context, facts, name, member);
-    facts.has_seen_one_go = facts.has_seen_one_go || (member.is_known() && !is_counted(member, {}));
+    if (member.is_replaced || (member.is_known() && !is_counted(member, {}))) facts.has_seen_one_go = true;
   }
   std::erase_if(facts.members, [&](const auto& entry) {
     const Participant& member = entry.second;

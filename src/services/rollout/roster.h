@@ -13,9 +13,6 @@
 
 namespace hearsay::services::rollout {
 
-// A new machine takes the place of one of these that is not up.
-void replace_one_former(const Context& context, FormerParticipants::LastUp& former);
-
 // Keeps Facts::members and Facts::former.
 class Roster {
  public:
@@ -44,7 +41,6 @@ class Roster {
     Status status = Status::left;
     bool is_there = false;  // it is alive and reachable, and publishes a report
   };
-  void on_first_report(const Context& context, Facts& facts, const std::string& name, const Report& report);
   void update_former(const Context& context, Facts& facts);
   void update_awaited(const Facts& facts);
   void observe(const Context& context, const Facts& facts, const std::string& name, Participant& member);

@@ -1,6 +1,7 @@
 #include "services/rollout/roster.h"
 
 #include "services/rollout/queue.h"
+#include "services/rollout/replacements.h"
 #include "support/component_fixture.h"
 
 namespace hearsay::services::rollout::test {
@@ -76,13 +77,26 @@ TEST_F(RolloutRoster, new_machines_replace_the_same_members_however_this_node_ha
 }
 
 TEST_F(RolloutRoster, a_new_machine_replaces_a_member_that_is_still_suspect) {
-  facts.members["job-1"] = {.presence = Presence::unsure, .report = {.prefix = "web/"}};
+  facts.members["job-1"] = {
+      .presence = Presence::unsure, .report = {.prefix = "web/"}, .reporting_for = kReportWait};
   add(2);
   roster.on_report(context(), facts, "n2", Report{.prefix = "web/", .format = kReportFormat});
   EXPECT_TRUE(is_in_fleet(facts, "job-1"));
   roster.refresh(context(), facts);
   EXPECT_EQ(facts.member("job-1").presence, Presence::down);
   EXPECT_FALSE(is_in_fleet(facts, "job-1"));
+}
+
+TEST_F(RolloutRoster, a_node_that_has_just_started_takes_the_replacements_of_its_peer) {
+  for (const char* name : {"job-1", "job-2", "job-3"})
+    facts.members[name] = {.presence = Presence::unsure, .report = {.prefix = "web/"}};
+  add(2);
+  roster.on_report(context(), facts, "n2", Report{.prefix = "web/", .format = kReportFormat});
+  EXPECT_FALSE(facts.member("job-1").is_replaced) << "n2 may be an old member";
+  adopt_replacements(context(), facts, former, {{"job-2", now().wall}, {"job-3", now().wall}}, true);
+  EXPECT_TRUE(facts.member("job-1").is_replaced);
+  EXPECT_TRUE(facts.member("job-2").is_replaced) << "by n2, which the peer has yet to hear of";
+  EXPECT_FALSE(facts.member("job-3").is_replaced);
 }
 
 TEST_F(RolloutRoster, a_new_machine_with_the_name_of_one_that_has_left_replaces_no_other) {
