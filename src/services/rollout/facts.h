@@ -15,7 +15,7 @@ enum class Presence : std::uint8_t {
   up,
   unsure,    // it is suspect, or its report has yet to arrive
   down,      // it has fallen silent: it has crashed, or is cut off
-  removed,   // the same, and an operator has forced it to leave, or has barred it
+  removed,   // the same, and it was forced to leave, is barred, or another member has its address
   stopped,   // its agent says that its sync does not run
   departed,  // it has said itself that it leaves or shuts down; or it runs, and is barred
 };

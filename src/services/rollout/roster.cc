@@ -96,9 +96,13 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
   observe(context, facts, name, member);
 }
 
-void Roster::on_member(const Context& context, Facts& facts, const std::string& name) {
-  if (const auto found = facts.members.find(name); found != facts.members.end())
-    observe(context, facts, name, found->second);
+void Roster::on_outcome(const Context& context, Facts& facts, const component::Outcome& outcome) {
+  const auto found = facts.members.find(std::string(context.members.name(outcome.member)));
+  if (found == facts.members.end()) return;
+  // The table may be further already, and show only a leave.
+  if (outcome.after == Status::failed || outcome.claim->evidence.source == Evidence::Source::moved)
+    seen_[found->first].has_fallen_silent = true;
+  observe(context, facts, found->first, found->second);
 }
 
 void Roster::observe(const Context& context, const Facts& facts, const std::string& name, Participant& member) {
@@ -146,11 +150,13 @@ void Roster::note_restart_or_farewell(const Context& context, const Sighting& si
   if (sighting.is_there && !member.may_be_up() && row.incarnation != seen.incarnation)
     seen.reporting_since = context.now.steady;
   if (sighting.is_there) seen.incarnation = row.incarnation;
-  // The leave of a member that was silent before is an operator's word, and that of a later run says nothing
-  // about the run that had begun.
+  if (sighting.status == Status::suspect) seen.has_fallen_silent = true;
+  if (row.verdict == table::Verdict::alive) seen.has_fallen_silent = false;
+  // Others also say that a member has left: an operator, or a node that finds its name or address in new hands.
+  const bool is_own_word = !member.is_silent() && !seen.has_fallen_silent;
+  // The leave of a later run says nothing about the run that had begun.
   const bool is_later_run = row.incarnation != seen.incarnation && has_begun(member.report.phase);
-  const bool leaves =
-      row.verdict == table::Verdict::left && member.is_known() && !member.is_silent() && !is_later_run;
+  const bool leaves = row.verdict == table::Verdict::left && member.is_known() && is_own_word && !is_later_run;
   // Any other member would have reported its crash in that later run.
   const bool may_hide_crash = member.is_barred && is_later_run;
   const bool says_farewell = leaves || (members.has_said_farewell(sighting.id) && !may_hide_crash);
@@ -168,7 +174,7 @@ Presence Roster::presence_of(const table::MemberTable& members, const Sighting& 
   // While its agent runs, a sync that has ended may only be restarting.
   if (seen.has_said_farewell || (member.report.has_ended && status != Status::alive && status != Status::suspect))
     return Presence::departed;
-  // A leave without a farewell was forced by an operator.
+  // A leave without a farewell was declared by somebody else.
   if (id.valid() ? status == Status::left : member.presence == Presence::removed) return Presence::removed;
   if (member.is_barred) return presence_of_barred(members, id, member, seen.incarnation);
   if (member.report.is_stopped) return Presence::stopped;

@@ -20,8 +20,8 @@ class Roster {
 
   // None: the member publishes none any more.
   void on_report(const Context& context, Facts& facts, const std::string& name, std::optional<Report> report);
-  // The table has news of this member.
-  void on_member(const Context& context, Facts& facts, const std::string& name);
+  // The table has news of a member. REQUIRES: it still has that member.
+  void on_outcome(const Context& context, Facts& facts, const component::Outcome& outcome);
   // REQUIRES: the records in `facts` are up to date.
   void refresh(const Context& context, Facts& facts);
 
@@ -34,6 +34,7 @@ class Roster {
     std::uint32_t farewell_in = 0;    // the incarnation of its last farewell
     bool has_said_farewell = false;   // and has not come back
     bool has_ended_in_order = false;  // since its last report
+    bool has_fallen_silent = false;   // it was suspected or found dead, and has not been alive since
   };
   // What the table says about a member now.
   struct Sighting {

@@ -32,6 +32,23 @@ TEST_F(RolloutRoster, a_farewell_counts_only_with_a_report_of_the_run_that_the_p
   EXPECT_EQ(facts.member("n2").presence, Presence::departed);
 }
 
+TEST_F(RolloutRoster, a_leave_that_others_have_declared_is_no_orderly_end) {
+  const auto hear = [&](auto body, Evidence::Source source = Evidence::Source::gossip) {
+    table::Claim claim{body, {}};
+    claim.evidence.source = source;
+    roster.on_outcome(context(), facts, table->apply(now(), claim));
+  };
+  for (std::uint8_t last = 2; last <= 4; ++last) add(last);
+  for (const char* name : {"n2", "n3", "n4"}) report(name, 1);
+  hear(table::SuspectClaim{"n2", Incarnation{1}, "n4"});
+  hear(table::DeadClaim{"n2", Incarnation{1}, "n2"});
+  hear(table::DeadClaim{"n3", Incarnation{1}, "n3"}, Evidence::Source::moved);
+  hear(table::DeadClaim{"n4", Incarnation{1}, "n4"});
+  EXPECT_EQ(facts.member("n2").presence, Presence::removed);
+  EXPECT_EQ(facts.member("n3").presence, Presence::removed);
+  EXPECT_EQ(facts.member("n4").presence, Presence::departed);
+}
+
 TEST_F(RolloutRoster, the_end_of_a_wiped_member_counts_only_where_its_planned_run_is_known) {
   facts.present.plan = Plan{.version = "new", .stages = "1", .order = {"kept", "watched", "wiped"}};
   for (const std::string& name : facts.present.plan->order) facts.present.plan->started[name] = 7;

@@ -263,7 +263,7 @@ bool Rollouts::on_departures(Context& context, const Origin& origin, ByteView bo
 void Rollouts::on_outcome(Context& context, const component::Outcome& outcome) {
   if (!outcome.accepted()) return;
   note_departure(context, outcome);
-  for (auto& [name, tracker] : trackers_) tracker.on_member(context, outcome.member);
+  for (auto& [name, tracker] : trackers_) tracker.on_outcome(context, outcome);
 }
 
 void Rollouts::on_zone_changed(Context& context) {

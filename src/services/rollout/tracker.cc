@@ -53,9 +53,8 @@ void Tracker::on_report(const Context& context, const std::string& member, std::
   note_change(context);
 }
 
-void Tracker::on_member(const Context& context, MemberId member) {
-  if (context.members.contains(member))
-    roster_.on_member(context, facts_, std::string(context.members.name(member)));
+void Tracker::on_outcome(const Context& context, const component::Outcome& outcome) {
+  if (context.members.contains(outcome.member)) roster_.on_outcome(context, facts_, outcome);
   note_change(context);
 }
 

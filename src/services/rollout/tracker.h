@@ -17,7 +17,7 @@ class Tracker {
   // None: the member has none any more.
   void on_report(const Context& context, const std::string& member, std::optional<Report> report);
   void on_key(const Context& context, const std::string& key);
-  void on_member(const Context& context, MemberId member);
+  void on_outcome(const Context& context, const component::Outcome& outcome);
   void note_change(const Context& context);
   void on_time(Context& context);
   Time next_deadline() const { return std::min(due_, census_.next_deadline()); }

@@ -253,6 +253,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1839334, "a simulated sync that had never run saved its end, and so began before its agent's join"},
       {1852573, "clock readings that had waited during a pause set the clock back, so deletions ended early"},
       {1877911, "a rack that was cut off restarted in turn, and took itself for the whole fleet"},
+      {1980184, "a new machine got the address of one that the version had killed, which then seemed to have left"},
+      {2020952, "a wiped member took an old one for new, and let it replace a suspect behind a cut"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)
