@@ -47,6 +47,16 @@ TEST_F(RolloutPermission, a_barred_member_does_not_count_again_when_it_is_revoke
   EXPECT_EQ(facts.member("m10").presence, Presence::removed);
 }
 
+TEST_F(RolloutPermission, a_barred_member_that_is_known_only_by_name_does_not_count_again_when_it_is_revoked) {
+  Roster roster(former);
+  former.resume({{"web/", "m10", now().wall}, {"web/", "m11", now().wall}}, now().wall);
+  bar(10);
+  roster.refresh(with_keys(), facts);
+  admitter.revoke(keys.records, 2, 10);
+  roster.refresh(with_keys(), facts);
+  EXPECT_EQ(facts.former, std::set<std::string>{"m11"});
+}
+
 TEST_F(RolloutPermission, a_barred_member_cannot_make_up_participants) {
   submit(alive("m10", 1, 10));
   bar(10);

@@ -1,6 +1,7 @@
 #include "services/rollout/roster.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "membership/component/ephemeral.h"
@@ -20,9 +21,9 @@ bool seems_failed(const table::MemberTable& members, MemberId id) {
 }
 
 // Losing its certificate gives a member no permission back.
-bool is_barred(const Context& context, const Facts& facts, const std::string& name) {
+bool is_barred(const Context& context, const Facts& facts, const std::string& name, bool was_barred) {
   const Permission permission = permission_of(context, name, facts.prefix);
-  return permission == Permission::unknown ? facts.member(name).is_barred : permission == Permission::barred;
+  return permission == Permission::unknown ? was_barred : permission == Permission::barred;
 }
 
 // A barred member no longer counts. If it falls silent, the version may still be the cause.
@@ -115,7 +116,7 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   if (!id.valid()) member.is_reporting = false;
   // The report of a barred member is dropped, so only those without one need the look-up.
   const bool was_barred = member.is_barred;
-  member.is_barred = !member.is_reporting && is_barred(context, facts, name);
+  member.is_barred = !member.is_reporting && is_barred(context, facts, name, was_barred);
   if (was_barred && !member.is_barred && member.presence == Presence::removed) member.presence = Presence::down;
   const bool is_there = status == Status::alive && member.is_reporting && !members.is_unreachable(id);
 
@@ -206,9 +207,11 @@ void Roster::update_former(const Context& context, Facts& facts) {
   former_->expire(context.now.wall);
   facts.has_whole_saved_list = former_->was_whole(facts.prefix);
   facts.former.clear();
+  const std::set<std::string> barred_before = std::exchange(barred_former_, {});
   for (const auto& [name, last_up] : former_->of(facts.prefix)) {
     // A barred member counts again if it gets the permission back.
-    if (!is_barred(context, facts, name)) facts.former.insert(name);
+    const bool was_barred = barred_before.contains(name) || facts.member(name).is_barred;
+    (is_barred(context, facts, name, was_barred) ? barred_former_ : facts.former).insert(name);
   }
 }
 

@@ -53,6 +53,7 @@ class Roster {
   FormerParticipants* former_;
   std::map<std::string, Seen> seen_;
   std::set<std::string> awaited_;  // by the last plan, if that was replaced before its end
+  std::set<std::string> barred_former_;
   OwnView view_;
 };
 
