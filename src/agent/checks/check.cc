@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/duration_text.h"
+#include "base/shorten.h"
 #include "runtime/disk/json.h"
 
 namespace hearsay::agent {
@@ -14,11 +15,7 @@ using CheckKind = CheckDefinition::Kind;
 std::string clean_output(std::string_view output) {
   // A few bytes more, so that a character at the end is whole.
   std::string clean = disk::clean_text(output.substr(0, kCheckOutputBytesMax + 4));
-  if (clean.size() > kCheckOutputBytesMax) {
-    std::size_t end = kCheckOutputBytesMax;
-    while (end > 0 && (static_cast<unsigned char>(clean[end]) & 0xc0) == 0x80) --end;
-    clean.resize(end);
-  }
+  clean.resize(base::whole_characters(clean, kCheckOutputBytesMax).size());
   clean.resize(clean.find_last_not_of(" \t\r\n") + 1);
   return clean;
 }

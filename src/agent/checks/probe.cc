@@ -15,6 +15,7 @@
 #include "agent/checks/udp_probe.h"
 #include "agent/config/secrets.h"
 #include "base/check.h"
+#include "base/shorten.h"
 #include "runtime/disk/json.h"
 
 namespace hearsay::agent {
@@ -26,12 +27,8 @@ constexpr std::size_t kShownBytesMax = 4096;
 
 // Valid UTF-8 of a limited length, so that it fits into JSON.
 std::string shown(std::string_view output) {
-  std::string text = disk::clean_text(output.substr(0, kShownBytesMax));
-  if (text.size() <= kShownBytesMax) return text;
-  std::size_t end = kShownBytesMax;
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;  // not within a character
-  text.resize(end);
-  return text;
+  const std::string text = disk::clean_text(output.substr(0, kShownBytesMax));
+  return std::string(base::whole_characters(text, kShownBytesMax));
 }
 
 std::unique_ptr<Attempt> make_attempt(asio::io_context& loop, const CheckDefinition& check) {

@@ -10,6 +10,7 @@
 #include "agent/api/views.h"
 #include "api/json.h"
 #include "api/text.h"
+#include "base/shorten.h"
 #include "base/utf8.h"
 #include "base/words.h"
 #include "hearsay/catalogue.h"
@@ -49,10 +50,8 @@ std::optional<Group> group_of(std::string_view kind) {
 }
 
 std::string shortened(std::string_view text) {
-  std::size_t end = 300;
-  if (text.size() <= end) return http::clean_text(text);
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
-  return http::clean_text(text.substr(0, end)) + "...";
+  const std::string_view kept = base::whole_characters(text, 300);
+  return http::clean_text(kept) + (kept.size() < text.size() ? "..." : "");
 }
 
 void add_subject(const Notice& notice, std::optional<Status> before, api::TimelineNotice& out) {

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "base/glob.h"
+#include "base/shorten.h"
 #include "cli/client/api_client.h"
 #include "cli/command.h"
 #include "cli/options.h"
@@ -65,9 +66,7 @@ std::string versions_text(const api::ProtocolVersions& v) {
 std::string short_value(const std::string& value) {
   constexpr std::size_t kMost = 60;
   if (value.size() <= kMost) return or_dash(value);
-  std::size_t end = kMost;
-  while (end > 0 && (static_cast<unsigned char>(value[end]) & 0xc0) == 0x80) --end;  // does not cut a character
-  return printable(value.substr(0, end)) + "... (" + std::to_string(value.size()) + " bytes)";
+  return printable(base::whole_characters(value, kMost)) + "... (" + std::to_string(value.size()) + " bytes)";
 }
 
 using Published = std::map<std::string, Tags>;  // by member

@@ -5,6 +5,7 @@
 #include <iostream>
 #include <iterator>
 
+#include "base/shorten.h"
 #include "cli/client/api_client.h"
 #include "cli/command.h"
 #include "cli/options.h"
@@ -200,11 +201,7 @@ void declare_service_list(CLI::App& app, ServiceOptions& options) {
 // The first line, shortened.
 std::string short_output(const std::string& output) {
   constexpr std::size_t kMost = 160;
-  std::size_t end = std::min(output.find('\n'), output.size());
-  const bool cut = end > kMost;
-  if (cut) end = kMost;
-  while (cut && end > 0 && (static_cast<unsigned char>(output[end]) & 0xc0) == 0x80)
-    --end;  // keeps characters whole
+  const std::size_t end = std::min(output.find('\n'), base::whole_characters(output, kMost).size());
   return printable(output.substr(0, end)) + (end < output.size() ? "..." : "");
 }
 
