@@ -409,6 +409,14 @@ def test_the_command_fails_if_one_of_its_prefixes_is_halted_and_replaced(fleet, 
     assert "halted" in said.result() and "done: 1 member" in said.result()
 
 
+def test_the_reason_of_a_halt_has_the_output_of_a_long_command_in_whole_characters(fleet):
+    (one,) = fleet.in_order(1, then=f": {'x' * 500}; cat $HEARSAY_DIR/conf; ! grep -q bad $HEARSAY_DIR/conf")
+    for start in ("bad", "bad!"):
+        run(one, f"kv put web/conf {start}{'ж' * 400} --wait applied", 1)
+        reason = rollout(one)["reason"]
+        assert f"exited with status 1 ({start}ж" in reason and reason.endswith("ж...")
+
+
 def test_a_check_that_began_before_the_command_ended_does_not_pass_a_version(fleet):
     one = fleet.add()
     run(one, "kv put web/conf 1")

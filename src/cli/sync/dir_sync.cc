@@ -7,6 +7,7 @@
 
 #include "agent/handlers/program.h"
 #include "base/duration_text.h"
+#include "base/shorten.h"
 #include "cli/client/api_client.h"
 #include "cli/kv/copy.h"
 #include "cli/options.h"
@@ -134,7 +135,9 @@ std::optional<DirSync::Failed> DirSync::run(const std::string& command, const st
   const std::string how = !ended.late           ? "exited with status " + std::to_string(status)
                           : interrupts_.wait(0) ? "was ended"
                                                 : "was ended after " + base::duration_text(timeout_);
-  return Failed{"`" + command + "` " + how, std::move(ended.output)};
+  // The reason of a halt has a limited length, and must have room for the status and the output.
+  constexpr std::size_t kCommandShownMax = 160;
+  return Failed{"`" + base::with_ellipsis(command, kCommandShownMax) + "` " + how, std::move(ended.output)};
 }
 
 bool DirSync::fail_for_now(Failed failure, const std::string& again, Duration pause_max) {
@@ -245,7 +248,7 @@ std::string DirSync::error() const {
   if (!failed_) return told_.empty() ? "" : told_.begin()->first + " is left out: " + told_.begin()->second;
   // The first line is often only a notice.
   std::string output =
-      failed_->output.substr(0, std::min<std::size_t>(failed_->output.find_last_not_of('\n') + 1, 300));
+      base::with_ellipsis(failed_->output.substr(0, failed_->output.find_last_not_of('\n') + 1), 300);
   std::ranges::replace(output, '\n', ' ');
   return failed_->why + (output.empty() ? "" : " (" + output + ")");
 }

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "base/hash.h"
+#include "base/shorten.h"
 #include "wire/identity.h"
 
 namespace hearsay::services::rollout {
@@ -34,7 +35,8 @@ std::string id_of(std::initializer_list<std::string_view> texts) {
 
 void note_failed_rollback(Report& report, const std::string& error) {
   if (!report.note.starts_with(kFailedRollbackMark))
-    report.note = kFailedRollbackMark + error.substr(0, kReasonBytesMax / 2) + "; before: " + report.note;
+    report.note =
+        kFailedRollbackMark + base::with_ellipsis(error, kReasonBytesMax / 2) + "; before: " + report.note;
 }
 
 const char* name_of(Phase phase) {

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/duration_text.h"
+#include "base/shorten.h"
 #include "services/rollout/first_version.h"
 #include "services/rollout/queue.h"
 #include "services/rollout/stages.h"
@@ -48,7 +49,7 @@ bool misses_most_participants(const Facts& facts, const Verdicts& verdicts) {
 
 void fail_trial(Report& report, const std::string& why) {
   if (!apply_event(report, Event::failure)) return;
-  report.note = why.substr(0, kReasonBytesMax);
+  report.note = base::with_ellipsis(why, kReasonBytesMax);
   report.passed.clear();
 }
 
@@ -422,7 +423,7 @@ void Session::write_note(const Input& in) {
   if (report_.phase == Phase::soaking) report_.note = step.unhealthy;
   if (is_held_up) report_.note = step.not_ready;
   if (in.facts.lacks_room) report_.note = "its agent has no room for all keys (kv.bytes_max)";
-  report_.note.resize(std::min(report_.note.size(), kReasonBytesMax));
+  report_.note = base::with_ellipsis(report_.note, kReasonBytesMax);
 }
 
 }  // namespace hearsay::services::rollout
