@@ -1,6 +1,7 @@
 """`kv sync --stages` and `file sync --stages` on real agents, with real nginx under load."""
 import hashlib
 import http.client
+import json
 import os
 import signal
 import socket
@@ -415,6 +416,23 @@ def test_the_reason_of_a_halt_has_the_output_of_a_long_command_in_whole_characte
         run(one, f"kv put web/conf {start}{'ж' * 400} --wait applied", 1)
         reason = rollout(one)["reason"]
         assert f"exited with status 1 ({start}ж" in reason and reason.endswith("ж...")
+
+
+def test_the_json_says_what_became_of_the_own_write(fleet):
+    (one,) = fleet.in_order(1, then=f"while grep -q slow $HEARSAY_DIR/conf; do sleep 0.1; done; {FAILS_IF_BAD}")
+
+    def result(value, status):
+        said = run(one, f"kv put web/conf {value} --wait applied --format json", status)
+        return json.JSONDecoder().raw_decode(said)[0]["results"][0]
+
+    assert result("3", 0) == {"prefix": "web/", "version": rollout(one)["good"], "outcome": "applied"}
+    assert result("bad", 1)["outcome"] == "halted"
+    with ThreadPoolExecutor() as pool:
+        slow = pool.submit(result, "slow", 1)
+        wait_until("it is being applied", lambda: has(one) == "slow")
+        run(one, "kv put web/conf 3")
+    assert slow.result()["outcome"] == "replaced" and slow.result()["version"] != rollout(one)["version"]
+    assert result("slower --timeout 1s", 1)["outcome"] == "unfinished"
 
 
 def test_a_check_that_began_before_the_command_ended_does_not_pass_a_version(fleet):

@@ -34,6 +34,11 @@ class FollowedRollout {
   const std::optional<Error>& error() const { return error_; }
   const api::Rollout& last() const { return last_; }
 
+  // What became of the followed version, because last() may be about one that has replaced it.
+  boost::json::object result() const {
+    return {{"prefix", prefix_}, {"version", version_.value_or("")}, {"outcome", outcome()}};
+  }
+
   void look(const ApiClient& client) {
     const auto read = read_state(client);
     if (has_ended_) return;
@@ -69,6 +74,12 @@ class FollowedRollout {
  private:
   enum class Answer : std::uint8_t { state, no_such_rollout, none };  // the agent's last one
 
+  std::string outcome() const {
+    if (!error_) return "applied";
+    if (error_->code == Errc::outdated) return "replaced";
+    return version_ && is_taken_back(last_) ? last_.now.state : "unfinished";
+  }
+
   void end(std::optional<Error> error) {
     has_ended_ = true;
     error_ = std::move(error);
@@ -90,8 +101,11 @@ class FollowedRollout {
     // If the write is still in force after this version was read, it is a part of this version.
     const Result<bool> is_own = wait_.is_still_written ? wait_.is_still_written(prefix_) : true;
     if (!is_own) return Failure(is_own.error());
-    if (!*is_own) end(replaced());
-    version_ = last_.now.version;
+    if (*is_own) {
+      version_ = last_.now.version;
+    } else {
+      end(replaced());
+    }
     return {};
   }
 
@@ -165,6 +179,18 @@ class FollowedRollout {
   Clock::time_point running_at_ = began_;
 };
 
+boost::json::value json_of_followed(const std::vector<FollowedRollout>& rollouts) {
+  api::RolloutList all;
+  boost::json::array results;
+  for (const FollowedRollout& rollout : rollouts) {
+    all.rollouts.push_back(rollout.last());
+    results.push_back(rollout.result());
+  }
+  boost::json::value json = api::to_json(all);
+  json.as_object()["results"] = std::move(results);
+  return json;
+}
+
 // The prefixes with rollouts. A role may allow only some, so each folder of the keys is asked for in that case.
 Result<std::set<std::string>> staged_prefixes(const ApiClient& client, const std::vector<std::string>& keys) {
   std::set<std::string> prefixes;
@@ -237,9 +263,7 @@ int RolloutWait::follow(const ApiClient& client, std::string_view command, bool 
       if (!rollout.has_ended() && is_late) rollout.give_up(Errc::timed_out, "the time is over");
     }
   }
-  api::RolloutList all;
-  for (const FollowedRollout& rollout : rollouts) all.rollouts.push_back(rollout.last());
-  if (json) print_json(terminal, api::to_json(all));
+  if (json) print_json(terminal, json_of_followed(rollouts));
   int status = kDone;
   for (const FollowedRollout& rollout : rollouts) {
     if (const auto& error = rollout.error()) status = report(terminal, command, *error);
