@@ -267,6 +267,20 @@ def test_stopped_syncs_and_killed_ephemeral_members_count_until_they_are_replace
     assert "done: 2 members" in run(first, "kv put web/conf 4 --wait applied")
 
 
+def test_a_rollout_outlasts_its_writer_and_all_of_its_members(fleet):
+    jobs = fleet.in_order(2, "--set", "ephemeral=true", then="while grep -q 3 $HEARSAY_DIR/conf; do sleep 0.1; done")
+    server = fleet.add()
+    wait_until("the server sees them", lambda: len(names_up(server)) == 2)
+    run(jobs[0], "kv put web/conf 3 --wait 3")
+    wait_until("the first stage has begun", lambda: has(jobs[0]) == "3")
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda job: job.end(signal.SIGTERM), jobs))
+    wait_until("they are forgotten", lambda: len(server.members()) == 1)
+    fleet.sync(new := fleet.add())
+    wait_until("it takes part", lambda: names_up(server) == {new.name})
+    assert "done: 1 member" in run(server, "rollout status web/ --wait --timeout 60s")
+
+
 def test_machines_that_are_killed_and_replaced_during_a_rollout_do_not_pile_up(fleet):
     then = "while [ -e $HEARSAY_DIR/../hold ]; do sleep 0.1; done"
     first, *others = fleet.in_order(3, then=then)

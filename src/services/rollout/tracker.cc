@@ -64,7 +64,16 @@ bool Tracker::is_deserted() const {
   const bool is_resumed = !facts_.is_present_good() && facts_.present.orders.attempt > 0;
   const bool is_halted = facts_.shown().halt || shown().due == Verdict::Due::halt;
   const auto is_reporting = [](const auto& member) { return member.second.is_reporting; };
-  return !is_stale_ && !is_halted && !is_resumed && std::ranges::none_of(facts_.members, is_reporting);
+  return !is_stale_ && !is_halted && !is_resumed && std::ranges::none_of(facts_.members, is_reporting) &&
+         !knows_more_than_plan();
+}
+
+// Members that come later have no reports of those that are gone, and would wait for them for ever.
+bool Tracker::knows_more_than_plan() const {
+  if (!facts_.present.plan || facts_.is_present_good()) return false;
+  const auto is_known = [this](const std::string& name) { return facts_.member(name).is_known(); };
+  return verdicts_.present.due == Verdict::Due::plan ||
+         std::ranges::any_of(verdicts_.present.queue.order, is_known);
 }
 
 void Tracker::on_key(const Context& context, const std::string& key) {
