@@ -281,6 +281,16 @@ def test_a_rollout_outlasts_its_writer_and_all_of_its_members(fleet):
     assert "done: 1 member" in run(server, "rollout status web/ --wait --timeout 60s")
 
 
+def test_a_crash_that_is_noticed_only_during_the_members_turn_does_not_block_it(fleet):
+    first, second, third = fleet.in_order(3)
+    second.sync.send_signal(signal.SIGSTOP)
+    run(first, "kv put web/conf 3")
+    wait_until("its turn has come", lambda: rollout(first)["stage"] > 1 or has(third) == "3")
+    second.kill()
+    second.sync.kill()
+    assert "done: 2 members" in run(first, "rollout status web/ --wait --timeout 90s")
+
+
 def test_machines_that_are_killed_and_replaced_during_a_rollout_do_not_pile_up(fleet):
     then = "while [ -e $HEARSAY_DIR/../hold ]; do sleep 0.1; done"
     first, *others = fleet.in_order(3, then=then)

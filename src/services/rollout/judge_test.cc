@@ -171,6 +171,8 @@ TEST_F(RolloutJudge, a_member_that_may_have_applied_it_is_waited_for) {
   set("a", Phase::passed, 50s);
   set("b", Phase::passed, 30s);
   set("c", Presence::down, 45s);
+  EXPECT_TRUE(revise_plan(facts).absent.contains("c")) << "the witness has heard no announcement";
+  facts.members.at("a").report.resumed_from = 1;  // so it may have forgotten that
   EXPECT_EQ(verdict().rollout.line(), "blocked in stage 2 of 3: c does not report");
   set("c", Presence::down, 55s);
   EXPECT_TRUE(revise_plan(facts).absent.contains("c")) << "it was down before its turn";

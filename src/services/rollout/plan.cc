@@ -72,7 +72,11 @@ class Revision {
     if (!queue_.has_share || !knows_the_stage_ || !member.is_known()) return false;
     if (place < plan_.invited) return false;
     if (place >= queue_.open()) return true;
-    if (queue_.stage() > 1) return member.absent_for > queue_.stage_age && queue_.stage_age >= kAbsentWait;
+    if (queue_.stage() > 1) {
+      if (std::min(member.absent_for, queue_.stage_age) < kAbsentWait) return false;
+      const bool was_down_before_turn = member.absent_for > queue_.stage_age;
+      return was_down_before_turn || (member.report.format >= kReportFormat && would_witness_know());
+    }
     // The first stage begins only when most members have heard of that. Then one of this majority would know, and
     // would have said so by now. It takes two thirds, because members may have come and gone since.
     const std::size_t missing = std::max(queue_.counted.size(), queue_.order.size()) - queue_.reachable;
@@ -83,6 +87,19 @@ class Revision {
     const bool has_majority = witnesses >= 2 * std::max<std::size_t>(missing, 1) && 2 * witnesses > original;
     return has_majority && queue_.begun == 0 && member.report.format >= kReportFormat &&
            member.absent_for >= kAbsentWait;
+  }
+
+  // A crash may be noticed only after the member's stage has begun. But it applies nothing until one that has
+  // passed has heard its announcement, and that one would have halted the rollout by now, unless it has forgotten.
+  // The last stage has no witness, and no later one to protect. A member that returns from it can still halt the
+  // version.
+  bool would_witness_know() const {
+    return std::ranges::all_of(queue_.order, [this](const std::string& name) {
+      const Participant& member = facts_.member(name);
+      if (member.report.tried != plan_.version && member.phase_in(trial_) != Phase::passed) return true;
+      const bool has_restarted = member.report.is_resumed() && member.reporting_for < facts_.version_age;
+      return member.is_up() && member.report.format >= kReportFormat && !has_restarted;
+    });
   }
 
   // Those that have been there since before the version. A node that starts gets reports and keys at about the same
