@@ -206,6 +206,18 @@ TEST_F(RolloutJudge, replaced_members_leave_the_plan_only_on_the_side_that_runs_
   EXPECT_EQ(revise_plan(facts).absent, std::set<std::string>{"e"}) << "a node that has missed it must not undo it";
 }
 
+TEST_F(RolloutJudge, a_writer_that_has_missed_a_leave_believes_a_member_that_has_seen_it) {
+  set("a", Presence::departed);
+  const std::vector<std::string> departures = unrecorded_departures(facts);
+  facts.members["a"] = {};
+  EXPECT_EQ(revise_plan(facts).order.front(), "a");
+  facts.members.at("b").report.confirms = departures;
+  EXPECT_EQ(revise_plan(facts).order.front(), "b");
+  EXPECT_TRUE(unrecorded_departures(facts).empty());
+  facts.present.plan->started["a"] = 2;
+  EXPECT_EQ(revise_plan(facts).order.front(), "a") << "that was an earlier run";
+}
+
 TEST_F(RolloutJudge, nothing_is_done_unless_somebody_has_passed) {
   for (auto& [name, member] : facts.members) member.report.excluded = "new";
   facts.present.plan = revise_plan(facts);

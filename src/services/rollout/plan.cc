@@ -9,6 +9,22 @@ namespace {
 
 // Keeps the plan of a very large fleet within the size of a value.
 constexpr std::size_t kStartsNotedMax = 2000;
+// In one report. The others follow when these are recorded.
+constexpr std::size_t kDeparturesReportedMax = 32;
+
+// It names the planned run, so that it says nothing about a later one.
+std::string departure_id(const Run& run, const std::string& name) {
+  const auto& started = run.plan.value().started;
+  return id_of({"departed", run.trial(), name, std::to_string(started.contains(name) ? started.at(name) : 0)});
+}
+
+std::set<std::string> all_confirmations(const Facts& facts) {
+  std::set<std::string> all;
+  for (const auto& [name, member] : facts.members) {
+    if (member.is_up()) all.insert(member.report.confirms.begin(), member.report.confirms.end());
+  }
+  return all;
+}
 
 void append_member(Plan& plan, const std::string& name, const Participant& member) {
   plan.order.push_back(name);
@@ -28,7 +44,9 @@ class Revision {
       if (!maybe_drop(place)) continue;
       dropped.insert(queue_.order[place]);
       // With fewer that have passed, the rollout may return to an earlier stage.
-      if (facts_.member(queue_.order[place]).report.passed == plan_.version || place < queue_.passed)
+      const Participant& member = facts_.member(queue_.order[place]);
+      if (member.report.passed == plan_.version || place < queue_.passed ||
+          has_departed_unseen(queue_.order[place]))
         invited = std::max(invited, queue_.ends[queue_.stage_at(std::max(queue_.passed, place + 1)) - 1]);
       if (place < invited) ++invited_dropped;
     }
@@ -42,6 +60,10 @@ class Revision {
   }
 
  private:
+  bool has_departed_unseen(const std::string& name) const {
+    return !facts_.member(name).is_known() && confirmations_.contains(departure_id(facts_.present, name));
+  }
+
   bool maybe_drop(std::size_t place) {
     const std::string& name = queue_.order[place];
     const Participant& member = facts_.member(name);
@@ -55,7 +77,7 @@ class Revision {
       return true;
     }
     if (phase != Phase::waiting) return false;
-    if (member.report.excluded == plan_.version) {
+    if (member.report.excluded == plan_.version || has_departed_unseen(name)) {
       plan_.gone.insert(name);
       return true;
     }
@@ -162,7 +184,8 @@ class Revision {
       const bool is_replaced = may_remove_replaced && member.is_replaced && member.presence == Presence::down;
       if ((member.presence == Presence::removed || is_replaced) && plan_.absent.erase(name) > 0)
         plan_.removed.insert(name);
-      if (member.presence == Presence::departed && plan_.absent.erase(name) > 0) plan_.gone.insert(name);
+      const bool has_departed = member.presence == Presence::departed || has_departed_unseen(name);
+      if (has_departed && plan_.absent.erase(name) > 0) plan_.gone.insert(name);
     }
   }
 
@@ -173,6 +196,7 @@ class Revision {
   const bool knows_the_stage_ =
       std::all_of(queue_.order.begin(), queue_.order.begin() + static_cast<std::ptrdiff_t>(queue_.open()),
                   [this](const std::string& name) { return facts_.member(name).is_known(); });
+  const std::set<std::string> confirmations_ = all_confirmations(facts_);
   Plan plan_ = facts_.present.plan.value();
 };
 
@@ -204,5 +228,16 @@ Plan make_plan(const Facts& facts) {
 }
 
 Plan revise_plan(const Facts& facts, const Queue& queue) { return Revision(facts, queue).make(); }
+
+std::vector<std::string> unrecorded_departures(const Facts& facts) {
+  std::vector<std::string> ids;
+  const Plan revised = revise_plan(facts);
+  for (const std::string& name : revised.gone) {
+    // Only its own observations, or two members would tell each other for ever.
+    if (facts.present.plan.value().gone.contains(name) || !facts.member(name).is_known()) continue;
+    if (ids.size() < kDeparturesReportedMax) ids.push_back(departure_id(facts.present, name));
+  }
+  return ids;
+}
 
 }  // namespace hearsay::services::rollout

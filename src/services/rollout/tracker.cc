@@ -9,6 +9,7 @@
 #include "membership/trust/permissions.h"
 #include "services/kv/questions.h"
 #include "services/readiness/questions.h"
+#include "services/rollout/plan.h"
 
 namespace hearsay::services::rollout {
 namespace {
@@ -20,6 +21,7 @@ constexpr Duration kReview = std::chrono::seconds(1);
 // Even without news, members that are down stop counting as time passes.
 constexpr Duration kFactsAgeMax = std::chrono::minutes(1);
 constexpr Duration kWriteAgain = std::chrono::seconds(5);
+constexpr Duration kRevisionOverdue = std::chrono::seconds(7);
 constexpr Duration kUnwrittenMax = std::chrono::seconds(15);
 
 // A node without `join` is a complete cluster by itself. When others find it, their records are still on the way
@@ -168,6 +170,14 @@ void Tracker::judge_again(const Context& context) {
   note_duty(context.now.steady);
 }
 
+// Other revisions may be written meanwhile, so this has a time of its own.
+void Tracker::note_overdue_revision(Time now) {
+  const bool is_due = verdicts_.present.due == Verdict::Due::plan && facts_.present.plan;
+  revision_due_since_ = is_due ? std::min(revision_due_since_, now) : kNever;
+  if (is_due && now - revision_due_since_ >= kRevisionOverdue)
+    verdicts_.present.departures = unrecorded_departures(facts_);
+}
+
 void Tracker::note_duty(Time now) {
   const auto number = [](const Verdict& verdict) { return std::to_string(static_cast<int>(verdict.due)); };
   const bool is_revision = verdicts_.present.due == Verdict::Due::plan;
@@ -176,6 +186,7 @@ void Tracker::note_duty(Time now) {
              is_revision ? encode(facts_.present.plan.value_or(Plan{})) : ""});
   if (duty_ != duty) duty_since_ = next_write_ = now;
   duty_ = duty;
+  note_overdue_revision(now);
   if (!has_duty() || now - duty_since_ <= kUnwrittenMax || facts_.shown().halt) return;
   Verdict& verdict = facts_.is_present_good() ? verdicts_.late : verdicts_.present;
   verdict.rollout.state = Rollout::State::blocked;

@@ -48,6 +48,7 @@ class Tracker {
   void read_values(const Context& context);
   std::string why_incomplete(const Context& context) const;
   void note_duty(Time now);
+  void note_overdue_revision(Time now);
   bool has_duty() const {
     return verdicts_.present.due != Verdict::Due::nothing || verdicts_.late.due != Verdict::Due::nothing;
   }
@@ -74,6 +75,7 @@ class Tracker {
   Time records_since_{};
   std::string duty_;  // identifies the record that is due
   Time duty_since_{};
+  Time revision_due_since_ = kNever;
   Time next_write_{};
   std::string told_;
   std::string saved_halt_;  // its version and attempt
