@@ -6,6 +6,7 @@
 #include "base/listed.h"
 #include "services/rollout/first_version.h"
 #include "services/rollout/plan.h"
+#include "services/rollout/stages.h"
 
 namespace hearsay::services::rollout {
 namespace {
@@ -237,7 +238,7 @@ class Judge {
       verdict_.may_begin = {queue_.order.begin(), open_end};
     if (has_share && queue_.begun > 0) name_stage();
     const bool follows_the_plan = !is_late_ && queue_.stage() > 1;
-    if (follows_the_plan && queue_.stage() < queue_.ends.size()) ask_witness();
+    if (follows_the_plan && needs_witness()) ask_witness();
     verdict_.is_confirmed =
         run_.orders.is_at_once || (queue_.begun <= queue_.open() && (follows_the_plan || is_stage_confirmed()));
     has_share ? describe_stage({queue_.order.begin(), open_end}) : describe_missing_share();
@@ -251,6 +252,14 @@ class Judge {
     // An announcement that was withdrawn and made again needs new confirmations.
     if (count == 1) verdict_.stage_id += " " + std::to_string(facts_.member(queue_.order.front()).report.turns);
     for (const std::string& name : names) verdict_.stage_id = id_of({verdict_.stage_id, name});
+  }
+
+  // A stage may be the last one only because members are absent. Another edition of the plan may give them its
+  // places.
+  bool needs_witness() const {
+    if (queue_.stage() < queue_.ends.size()) return true;
+    const Plan& plan = run_.plan.value();
+    return queue_.stage() < stage_ends(plan.stages, plan.order.size() + plan.absent.size()).size();
   }
 
   // The witness is watched itself. So whoever continues the rollout either learns what it has heard, or halts.

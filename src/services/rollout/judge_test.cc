@@ -218,6 +218,14 @@ TEST_F(RolloutJudge, a_writer_that_has_missed_a_leave_believes_a_member_that_has
   EXPECT_EQ(revise_plan(facts).order.front(), "a") << "that was an earlier run";
 }
 
+TEST_F(RolloutJudge, a_stage_that_is_the_last_only_because_members_are_absent_has_a_witness) {
+  facts.present.plan = Plan{"new", "1,3", {"a", "b", "c"}};
+  set("a", Phase::passed);
+  EXPECT_EQ(verdict().witness, "");
+  facts.present.plan->absent = {"d"};
+  EXPECT_EQ(verdict().witness, "a");
+}
+
 TEST_F(RolloutJudge, nothing_is_done_unless_somebody_has_passed) {
   for (auto& [name, member] : facts.members) member.report.excluded = "new";
   facts.present.plan = revise_plan(facts);
