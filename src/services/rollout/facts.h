@@ -33,6 +33,7 @@ struct Participant {
   bool is_replaced = false;   // it is down or suspect, and a new member has come since
   bool is_barred = false;     // its role does not allow it to take part
   bool is_ephemeral = false;
+  bool was_wiped_in_late_turn = false;
   std::uint64_t known_since_start = 0;  // Report::started of the first report that this node has got
 
   bool is_up() const { return presence == Presence::up; }

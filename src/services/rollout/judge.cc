@@ -143,7 +143,7 @@ class Judge {
         return failure_of(report.lost, report.failure);
       if (report.unknown_trial == trial_ && !is_skipped(name))
         return failure_of(name, name + ": " + report.unknown_failure);
-      if (member.wiped_in == trial_ && !is_skipped(name) && !is_late_)
+      if (member.wiped_in == trial_ && !is_skipped(name) && (!is_late_ || member.was_wiped_in_late_turn))
         return failure_of(
             name,
             name + " crashed after it had begun to apply the version, and came back without a record of that");

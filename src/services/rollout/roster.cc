@@ -89,8 +89,10 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
     // It may be back before anybody has missed it. It may have applied the version even if its last report was only
     // the announcement.
     const bool has_forgotten = report->format >= kReportFormat && report->turns < member.report.turns;
-    if (has_forgotten && has_begun(member.report.phase) && !seen_[name].has_ended_in_order)
+    if (has_forgotten && has_begun(member.report.phase) && !seen_[name].has_ended_in_order) {
       member.wiped_in = member.report.trial;
+      member.was_wiped_in_late_turn = member.report.is_late && member.report.phase != Phase::passed;
+    }
     seen_[name].has_ended_in_order = false;
     member.report = *std::move(report);
   }

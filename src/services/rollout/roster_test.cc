@@ -1,6 +1,6 @@
 #include "services/rollout/roster.h"
 
-#include "services/rollout/queue.h"
+#include "services/rollout/judge.h"
 #include "services/rollout/replacements.h"
 #include "support/component_fixture.h"
 
@@ -47,6 +47,16 @@ TEST_F(RolloutRoster, a_leave_that_others_have_declared_is_no_orderly_end) {
   EXPECT_EQ(facts.member("n2").presence, Presence::removed);
   EXPECT_EQ(facts.member("n3").presence, Presence::removed);
   EXPECT_EQ(facts.member("n4").presence, Presence::departed);
+}
+
+TEST_F(RolloutRoster, a_late_member_that_returns_from_its_turn_with_an_empty_disk_halts_the_others) {
+  add(2);
+  for (const Phase phase : {Phase::passed, Phase::applying}) {
+    const Report late{.prefix = "web/", .trial = facts.good.trial(), .phase = phase, .turns = 1, .is_late = true};
+    roster.on_report(context(), facts, "n2", late);
+    report("n2", 2);
+    EXPECT_EQ(judge(facts).late.due == Verdict::Due::halt, phase == Phase::applying);
+  }
 }
 
 TEST_F(RolloutRoster, the_end_of_a_wiped_member_counts_only_where_its_planned_run_is_known) {
