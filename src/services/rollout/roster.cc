@@ -20,6 +20,19 @@ bool seems_failed(const table::MemberTable& members, MemberId id) {
   return status == Status::failed || (status != Status::left && members.is_unreachable(id));
 }
 
+// The newcomer's open port hides the crash of this member until a probe fails.
+bool has_lost_address(const Context& context, MemberId id) {
+  const table::MemberTable& members = context.members;
+  if (members.is_self(id) || !members.shares_place(id)) return false;
+  const Time last_sign = std::max(members.row(id).status_since, members.row(id).last_contact);
+  bool is_taken = false;
+  members.for_each_at(members.address(id), [&](MemberId other) {
+    const Time came = members.row(other).status_since;
+    if (is_seen(members, other) && came > last_sign && context.now.steady - came < kReportWait) is_taken = true;
+  });
+  return is_taken;
+}
+
 // Losing its certificate gives a member no permission back.
 bool is_barred(const Context& context, const Facts& facts, const std::string& name, bool was_barred) {
   const Permission permission = permission_of(context, name, facts.prefix);
@@ -120,7 +133,8 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   const bool was_barred = member.is_barred;
   member.is_barred = !member.is_reporting && is_barred(context, facts, name, was_barred);
   if (was_barred && !member.is_barred && member.presence == Presence::removed) member.presence = Presence::down;
-  const bool is_there = status == Status::alive && member.is_reporting && !members.is_unreachable(id);
+  const bool is_there = status == Status::alive && member.is_reporting && !members.is_unreachable(id) &&
+                        !has_lost_address(context, id);
 
   const Sighting sighting{id, status, is_there};
   if (id.valid()) note_restart_or_farewell(context, sighting, member, seen);

@@ -59,6 +59,16 @@ TEST_F(RolloutRoster, a_late_member_that_returns_from_its_turn_with_an_empty_dis
   }
 }
 
+TEST_F(RolloutRoster, a_member_is_in_doubt_as_soon_as_a_newcomer_has_its_address) {
+  add(2);
+  report("n2", 1);
+  steady += std::chrono::seconds(1);
+  submit(alive("successor", 1, 2));
+  report("successor", 2);
+  EXPECT_EQ(facts.member("n2").presence, Presence::unsure);
+  EXPECT_EQ(facts.member("successor").presence, Presence::up);
+}
+
 TEST_F(RolloutRoster, the_end_of_a_wiped_member_counts_only_where_its_planned_run_is_known) {
   facts.present.plan = Plan{.version = "new", .stages = "1", .order = {"kept", "watched", "wiped"}};
   for (const std::string& name : facts.present.plan->order) facts.present.plan->started[name] = 7;
