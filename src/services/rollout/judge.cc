@@ -124,11 +124,20 @@ class Judge {
     return run_.other_trials.contains(member.report.trial) ? member.report.phase : member.phase_in(trial_);
   }
 
+  // By the plan, because the queue loses its order as soon as the first members have gone back.
+  std::uint32_t stage_of(const std::string& name) const {
+    if (!run_.plan) return queue_.stage();
+    std::size_t place = 0;
+    for (const std::string& planned : run_.plan->order) {
+      if (planned == name) return queue_.stage_at(place);
+      if (!is_skipped(planned)) ++place;
+    }
+    return queue_.stage();
+  }
+
   End failure_of(const std::string& name, std::string text) const {
-    const auto place = static_cast<std::size_t>(std::ranges::find(queue_.order, name) - queue_.order.begin());
-    const std::uint32_t stage = is_late_ ? 0 : std::min(queue_.stage_at(place), queue_.stage());
     return {.attempt = run_.orders.attempt,
-            .stage = stage,
+            .stage = is_late_ ? 0 : stage_of(name),
             .failure = std::move(text),
             .version = run_.version,
             .member = name};

@@ -226,6 +226,12 @@ TEST_F(RolloutJudge, a_stage_that_is_the_last_only_because_members_are_absent_ha
   EXPECT_EQ(verdict().witness, "a");
 }
 
+TEST_F(RolloutJudge, a_halt_names_its_stage_even_if_the_others_have_gone_back_before_it_is_recorded) {
+  set("e", Phase::applying);
+  set("e", Presence::down);
+  EXPECT_EQ(verdict().failure.stage, 3u);
+}
+
 TEST_F(RolloutJudge, nothing_is_done_unless_somebody_has_passed) {
   for (auto& [name, member] : facts.members) member.report.excluded = "new";
   facts.present.plan = revise_plan(facts);

@@ -49,7 +49,7 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
   const Participant& member = facts.member(name);
   const auto is_this = [&](const std::string& version) { return !version.empty() && version == run.version; };
   Rollout::Member row{.name = name, .stage = stage, .version = member.report.has, .note = note_of(member, run)};
-  row.has_tried = is_this(member.report.tried) || is_this(member.report.has);
+  row.has_tried = is_this(member.report.tried) || is_this(member.report.has) || member.wiped_in == run.trial();
   row.is_on_trial =
       member.is_up() && is_trying(member.report.phase) && member.report.fallback != member.report.tried;
   row.status = member.is_up() ? reported_state(facts, member, is_for_all) : MemberState::down;

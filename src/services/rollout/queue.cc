@@ -34,7 +34,8 @@ void arrange(Queue& queue, const Facts& facts, const Run& run, const std::string
   const auto phase_of = [&](const std::string& name) { return facts.member(name).phase_in(trial); };
   const auto rank_of = [&](const std::string& name) -> std::size_t {
     // After a halt, those that had passed are waiting again.
-    if (run.halt) return facts.member(name).report.tried == run.version ? 0 : 1;
+    if (run.halt)
+      return facts.member(name).report.tried == run.version || facts.member(name).wiped_in == trial ? 0 : 1;
     return progress_rank(phase_of(name));
   };
   std::array<std::vector<std::string>, kRanks> by_rank;
