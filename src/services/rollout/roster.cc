@@ -20,17 +20,21 @@ bool seems_failed(const table::MemberTable& members, MemberId id) {
   return status == Status::failed || (status != Status::left && members.is_unreachable(id));
 }
 
-// The newcomer's open port hides the crash of this member until a probe fails.
-bool has_lost_address(const Context& context, MemberId id) {
-  const table::MemberTable& members = context.members;
+// Another member that is alive has come to its address after this time.
+bool is_address_taken(const table::MemberTable& members, MemberId id, Time after = Time::min()) {
   if (members.is_self(id) || !members.shares_place(id)) return false;
-  const Time last_sign = std::max(members.row(id).status_since, members.row(id).last_contact);
   bool is_taken = false;
   members.for_each_at(members.address(id), [&](MemberId other) {
-    const Time came = members.row(other).status_since;
-    if (is_seen(members, other) && came > last_sign && context.now.steady - came < kReportWait) is_taken = true;
+    if (other != id && is_seen(members, other) && members.row(other).status_since > after) is_taken = true;
   });
   return is_taken;
+}
+
+// The newcomer's open port hides the crash of this member until a probe fails.
+bool has_lost_address(const Context& context, MemberId id) {
+  const table::Row& row = context.members.row(id);
+  return is_address_taken(context.members, id,
+                          std::max({row.status_since, row.last_contact, context.now.steady - kReportWait}));
 }
 
 // Losing its certificate gives a member no permission back.
@@ -170,6 +174,10 @@ void Roster::note_restart_or_farewell(const Context& context, const Sighting& si
   if (sighting.status == Status::suspect) seen.has_fallen_silent = true;
   if (row.verdict == table::Verdict::alive) seen.has_fallen_silent = false;
   // Others also say that a member has left: an operator, or a node that finds its name or address in new hands.
+  // Other zones hear of no suspicion before that.
+  const bool is_displaced = row.verdict == table::Verdict::left && row.intent != table::Intent::leaving &&
+                            is_address_taken(members, sighting.id);
+  if (is_displaced) seen.has_fallen_silent = true;
   const bool is_own_word = !member.is_silent() && !seen.has_fallen_silent;
   // The leave of a later run says nothing about the run that had begun.
   const bool is_later_run = row.incarnation != seen.incarnation && has_begun(member.report.phase);

@@ -67,6 +67,9 @@ TEST_F(RolloutRoster, a_member_is_in_doubt_as_soon_as_a_newcomer_has_its_address
   report("successor", 2);
   EXPECT_EQ(facts.member("n2").presence, Presence::unsure);
   EXPECT_EQ(facts.member("successor").presence, Presence::up);
+  table->apply(now(), table::Claim{table::DeadClaim{"n2", Incarnation{1}, "n2"}, {}});
+  roster.refresh(context(), facts);
+  EXPECT_EQ(facts.member("n2").presence, Presence::removed) << "that is no orderly leave";
 }
 
 TEST_F(RolloutRoster, the_end_of_a_wiped_member_counts_only_where_its_planned_run_is_known) {
