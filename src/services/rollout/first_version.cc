@@ -20,8 +20,16 @@ Run first_run_of(const std::string& version) { return {version, id_of({version, 
 
 // An isolated node cannot know what the others have.
 bool is_present_first(const Facts& facts) {
+  const std::string trial = facts.present.trial();
+  const bool has_begun_as_first = std::ranges::any_of(facts.members, [&](const auto& member) {
+    return member.second.report.is_new && member.second.report.trial == trial;
+  });
   const auto has_past = [&](const auto& member) {
-    return has_past_before(member.second.report, facts.present.version);
+    const Report& report = member.second.report;
+    // Release 0.4 names a trial as soon as any other member does.
+    const bool only_follows = has_begun_as_first && report.format < kReportFormat && report.trial == trial &&
+                              (report.has.empty() || report.has == facts.present.version);
+    return !only_follows && has_past_before(report, facts.present.version);
   };
   return facts.knows_fleet && facts.good.version.empty() && !facts.present.plan &&
          facts.present.orders.attempt == 0 && std::ranges::none_of(facts.members, has_past);

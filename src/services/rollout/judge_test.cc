@@ -1,3 +1,4 @@
+#include "services/rollout/first_version.h"
 #include "services/rollout/fleet_test.h"
 #include "services/rollout/orders.h"
 #include "services/rollout/plan.h"
@@ -230,6 +231,16 @@ TEST_F(RolloutJudge, a_halt_names_its_stage_even_if_the_others_have_gone_back_be
   set("e", Phase::applying);
   set("e", Presence::down);
   EXPECT_EQ(verdict().failure.stage, 3u);
+}
+
+TEST_F(RolloutJudge, an_old_release_that_names_the_trial_of_a_first_version_gives_it_no_stages) {
+  facts.good = {};
+  facts.present = first_run_of("new");
+  const Report old{.prefix = "web/", .trial = facts.present.trial()};
+  facts.members = {{"a", {.presence = Presence::up, .report = old}}};
+  EXPECT_FALSE(is_present_first(facts)) << "it may have started on an empty prefix";
+  facts.members["b"].report = {.trial = old.trial, .format = kReportFormat, .tried = "new", .is_new = true};
+  EXPECT_TRUE(is_present_first(facts));
 }
 
 TEST_F(RolloutJudge, nothing_is_done_unless_somebody_has_passed) {
