@@ -84,6 +84,11 @@ std::set<std::string> expected_members(const Context& context, const Facts& fact
 
 }  // namespace
 
+bool is_only_forgotten(const table::MemberTable& members, MemberId id) {
+  return members.row(id).verdict == table::Verdict::dead && members.prunes().time_of(members.name(id)) &&
+         component::is_ephemeral(members, id);
+}
+
 void Roster::on_report(const Context& context, Facts& facts, const std::string& name,
                        std::optional<Report> report) {
   if (!report && !facts.members.contains(name)) return;
@@ -199,6 +204,7 @@ Presence Roster::presence_of(const table::MemberTable& members, const Sighting& 
   // While its agent runs, a sync that has ended may only be restarting.
   if (seen.has_said_farewell || (member.report.has_ended && status != Status::alive && status != Status::suspect))
     return Presence::departed;
+  if (id.valid() && !member.is_barred && is_only_forgotten(members, id)) return Presence::down;
   // A leave without a farewell was declared by somebody else.
   if (id.valid() ? status == Status::left : member.presence == Presence::removed) return Presence::removed;
   if (member.is_barred) return presence_of_barred(members, id, member, seen.incarnation);
@@ -224,8 +230,9 @@ void Roster::update_former(const Context& context, Facts& facts) {
   FormerParticipants::LastUp& former = former_->of(facts.prefix);
   const auto gone = std::erase_if(former, [&](const auto& entry) {
     const MemberId id = members.find(entry.first);
-    return facts.is_skipped(entry.first) ||
-           (id.valid() && (table::is_leaving_or_left(members.row(id)) || members.has_said_farewell(id)));
+    const bool has_left =
+        id.valid() && table::is_leaving_or_left(members.row(id)) && !is_only_forgotten(members, id);
+    return facts.is_skipped(entry.first) || has_left || members.has_said_farewell(id);
   });
   facts.has_seen_one_go = facts.has_seen_one_go || gone > 0;
   former_->expire(context.now.wall);

@@ -13,6 +13,10 @@
 
 namespace hearsay::services::rollout {
 
+// The table shows this ephemeral member as left only because another node has forgotten it first. It may be cut
+// off.
+bool is_only_forgotten(const table::MemberTable& members, MemberId id);
+
 // Keeps Facts::members and Facts::former.
 class Roster {
  public:

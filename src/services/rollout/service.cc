@@ -199,7 +199,8 @@ void Rollouts::note_departure(const Context& context, const component::Outcome& 
   if (!context.members.contains(outcome.member)) return;
   const std::string_view name = context.members.name(outcome.member);
   if (outcome.after == Status::alive) departures_.on_back(name);
-  if (outcome.after == Status::left || context.members.has_said_farewell(outcome.member))
+  const bool has_left = outcome.after == Status::left && !is_only_forgotten(context.members, outcome.member);
+  if (has_left || context.members.has_said_farewell(outcome.member))
     departures_.on_left(context.now.steady, std::string(name));
 }
 
