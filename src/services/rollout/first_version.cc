@@ -20,6 +20,8 @@ Run first_run_of(const std::string& version) { return {version, id_of({version, 
 
 // An isolated node cannot know what the others have.
 bool is_present_first(const Facts& facts) {
+  if (!facts.knows_fleet || !facts.good.version.empty() || facts.present.plan || facts.present.orders.attempt > 0)
+    return false;
   const std::string trial = facts.present.trial();
   const bool has_begun_as_first = std::ranges::any_of(facts.members, [&](const auto& member) {
     return member.second.report.is_new && member.second.report.trial == trial;
@@ -31,8 +33,7 @@ bool is_present_first(const Facts& facts) {
                               (report.has.empty() || report.has == facts.present.version);
     return !only_follows && has_past_before(report, facts.present.version);
   };
-  return facts.knows_fleet && facts.good.version.empty() && !facts.present.plan &&
-         facts.present.orders.attempt == 0 && std::ranges::none_of(facts.members, has_past);
+  return std::ranges::none_of(facts.members, has_past);
 }
 
 bool is_good_first(const Facts& facts) {

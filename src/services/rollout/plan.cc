@@ -97,7 +97,7 @@ class Revision {
     if (queue_.stage() > 1) {
       if (std::min(member.absent_for, queue_.stage_age) < kAbsentWait) return false;
       const bool was_down_before_turn = member.absent_for > queue_.stage_age;
-      return was_down_before_turn || (member.report.format >= kReportFormat && would_witness_know());
+      return was_down_before_turn || (member.report.format >= kReportFormat && would_witness_know_);
     }
     // The first stage begins only when most members have heard of that. Then one of this majority would know, and
     // would have said so by now. It takes two thirds, because members may have come and gone since.
@@ -198,6 +198,7 @@ class Revision {
                   [this](const std::string& name) { return facts_.member(name).is_known(); });
   const std::set<std::string> confirmations_ = all_confirmations(facts_);
   Plan plan_ = facts_.present.plan.value();
+  const bool would_witness_know_ = would_witness_know();
 };
 
 }  // namespace
