@@ -120,6 +120,13 @@ TEST_F(RolloutJudge, a_member_that_has_failed_keeps_its_stage_and_is_spared_once
   EXPECT_EQ(verdict().rollout.state, Rollout::State::done);
 }
 
+TEST_F(RolloutJudge, the_status_says_why_a_member_with_an_earlier_version_waits) {
+  Report& report = facts.members.at("a").report;
+  report.phase = Phase::applying;
+  report.trial = report.tried = "earlier";
+  EXPECT_EQ(with_member_rows(facts, verdict()).members.front().note, "it is still busy with another version");
+}
+
 TEST_F(RolloutJudge, a_member_that_had_its_turn_in_a_later_stage_is_waited_for_in_the_first_one) {
   set("a", Phase::passed);
   set("a", Presence::departed);
