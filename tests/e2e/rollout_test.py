@@ -108,6 +108,15 @@ def test_a_halt_stays_in_sight_when_the_fleet_is_scaled_to_zero(fleet):
     wait_until("a new version ends it", lambda: operator.json("rollout", "status")["rollouts"] == [])
 
 
+def test_a_new_machine_that_leaves_in_its_soak_says_so_in_its_report(fleet):
+    first, _ = fleet.in_order(2)
+    fleet.sync(new := fleet.add(), soak="5m")
+    wait_until("it soaks", lambda: "soaking" in [row["state"] for row in rollout(first)["members"]])
+    run(new, "leave")
+    wait_until("its own word has arrived", lambda: "ended" in json.dumps(first.api("GET", f"/v1/state/{new.name}")))
+    assert rollout(first)["state"] == "done"
+
+
 def test_the_deletion_of_a_file_is_followed_like_any_version(fleet, tmp_path):
     agents = n1, _ = fleet.add(), fleet.add()
     (tmp_path / "file").write_text("1")

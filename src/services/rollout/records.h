@@ -57,7 +57,7 @@ struct Report {
   bool is_held_up = false;          // it cannot begin yet, and `note` says why
   bool is_stuck = false;            // ... and that needs an operator
   bool is_stopped = false;          // its sync does not run
-  bool has_ended = false;           // ... because it was told to end
+  bool has_ended = false;           // its sync was told to end, or its agent leaves
   std::uint32_t interruptions = 0;  // of this trial, by an end or a restart
   bool is_edited = false;           // only in the saved text: the sync has changed it without its agent
 

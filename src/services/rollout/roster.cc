@@ -64,6 +64,12 @@ bool has_missed_return(const Facts& facts, const std::string& name, const Partic
   return noted != plan->started.end() && noted->second > member.report.started;
 }
 
+// A new machine has had no turn, so only its first start tells it from its successor. Release 0.4 reports neither.
+bool has_lost_disk(const Report& before, const Report& after) {
+  if (after.format < kReportFormat) return false;
+  return after.turns < before.turns || (before.started != 0 && after.first_start() != before.first_start());
+}
+
 // The members that count even without a report.
 std::set<std::string> expected_members(const Context& context, const Facts& facts) {
   std::set<std::string> names;
@@ -83,11 +89,6 @@ std::set<std::string> expected_members(const Context& context, const Facts& fact
 }
 
 }  // namespace
-
-bool is_only_forgotten(const table::MemberTable& members, MemberId id) {
-  return members.row(id).verdict == table::Verdict::dead && members.prunes().time_of(members.name(id)) &&
-         component::is_ephemeral(members, id);
-}
 
 void Roster::on_report(const Context& context, Facts& facts, const std::string& name,
                        std::optional<Report> report) {
@@ -110,8 +111,8 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
       member.is_ephemeral = component::is_ephemeral(context.members, id);
     // It may be back before anybody has missed it. It may have applied the version even if its last report was only
     // the announcement.
-    const bool has_forgotten = report->format >= kReportFormat && report->turns < member.report.turns;
-    if (has_forgotten && has_begun(member.report.phase) && !seen_[name].has_ended_in_order) {
+    const bool has_ended_in_order = seen_[name].has_ended_in_order || member.report.has_ended;
+    if (has_lost_disk(member.report, *report) && has_begun(member.report.phase) && !has_ended_in_order) {
       member.wiped_in = member.report.trial;
       member.was_wiped_in_late_turn = member.report.is_late && member.report.phase != Phase::passed;
     }
@@ -124,9 +125,7 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
 void Roster::on_outcome(const Context& context, Facts& facts, const component::Outcome& outcome) {
   const auto found = facts.members.find(std::string(context.members.name(outcome.member)));
   if (found == facts.members.end()) return;
-  // The table may be further already, and show only a leave.
-  if (outcome.after == Status::failed || outcome.claim->evidence.source == Evidence::Source::moved)
-    seen_[found->first].has_fallen_silent = true;
+  seen_[found->first].leave.on_outcome(outcome);
   observe(context, facts, found->first, found->second);
 }
 
@@ -176,17 +175,14 @@ void Roster::note_restart_or_farewell(const Context& context, const Sighting& si
   if (sighting.is_there && !member.may_be_up() && row.incarnation != seen.incarnation)
     seen.reporting_since = context.now.steady;
   if (sighting.is_there) seen.incarnation = row.incarnation;
-  if (sighting.status == Status::suspect) seen.has_fallen_silent = true;
-  if (row.verdict == table::Verdict::alive) seen.has_fallen_silent = false;
-  // Others also say that a member has left: an operator, or a node that finds its name or address in new hands.
-  // Other zones hear of no suspicion before that.
+  seen.leave.on_row(row);
   const bool is_displaced = row.verdict == table::Verdict::left && row.intent != table::Intent::leaving &&
                             is_address_taken(members, sighting.id);
-  if (is_displaced) seen.has_fallen_silent = true;
-  const bool is_own_word = !member.is_silent() && !seen.has_fallen_silent;
+  if (is_displaced) seen.leave.on_displaced();
+  const bool is_own_leave = !member.is_silent() && seen.leave.has_left_in_order(context, sighting.id);
   // The leave of a later run says nothing about the run that had begun.
   const bool is_later_run = row.incarnation != seen.incarnation && has_begun(member.report.phase);
-  const bool leaves = row.verdict == table::Verdict::left && member.is_known() && is_own_word && !is_later_run;
+  const bool leaves = is_own_leave && member.is_known() && !is_later_run;
   // Any other member would have reported its crash in that later run.
   const bool may_hide_crash = member.is_barred && is_later_run;
   const bool says_farewell = leaves || (members.has_said_farewell(sighting.id) && !may_hide_crash);

@@ -9,13 +9,10 @@
 
 #include "services/rollout/facts.h"
 #include "services/rollout/former_participants.h"
+#include "services/rollout/leave_witness.h"
 #include "services/rollout/own_view.h"
 
 namespace hearsay::services::rollout {
-
-// The table shows this ephemeral member as left only because another node has forgotten it first. It may be cut
-// off.
-bool is_only_forgotten(const table::MemberTable& members, MemberId id);
 
 // Keeps Facts::members and Facts::former.
 class Roster {
@@ -38,7 +35,7 @@ class Roster {
     std::uint32_t farewell_in = 0;    // the incarnation of its last farewell
     bool has_said_farewell = false;   // and has not come back
     bool has_ended_in_order = false;  // since its last report
-    bool has_fallen_silent = false;   // it was suspected or found dead, and has not been alive since
+    LeaveWitness leave{};
   };
   // What the table says about a member now.
   struct Sighting {

@@ -1,5 +1,6 @@
 #include "services/rollout/roster.h"
 
+#include "membership/component/ephemeral.h"
 #include "services/rollout/judge.h"
 #include "services/rollout/replacements.h"
 #include "support/component_fixture.h"
@@ -11,6 +12,11 @@ class RolloutRoster : public tests::ComponentFixture {
   void report(const std::string& name, std::uint64_t started) {
     roster.on_report(context(), facts, name, Report{.prefix = "web/", .format = kReportFormat, .started = started});
     roster.refresh(context(), facts);
+  }
+  void hear(auto body, Evidence::Source source = Evidence::Source::gossip) {
+    table::Claim claim{body, {}};
+    claim.evidence.source = source;
+    roster.on_outcome(context(), facts, table->apply(now(), claim));
   }
 
   FormerParticipants former;
@@ -33,20 +39,43 @@ TEST_F(RolloutRoster, a_farewell_counts_only_with_a_report_of_the_run_that_the_p
 }
 
 TEST_F(RolloutRoster, a_leave_that_others_have_declared_is_no_orderly_end) {
-  const auto hear = [&](auto body, Evidence::Source source = Evidence::Source::gossip) {
-    table::Claim claim{body, {}};
-    claim.evidence.source = source;
-    roster.on_outcome(context(), facts, table->apply(now(), claim));
-  };
   for (std::uint8_t last = 2; last <= 4; ++last) add(last);
   for (const char* name : {"n2", "n3", "n4"}) report(name, 1);
   hear(table::SuspectClaim{"n2", Incarnation{1}, "n4"});
   hear(table::DeadClaim{"n2", Incarnation{1}, "n2"});
   hear(table::DeadClaim{"n3", Incarnation{1}, "n3"}, Evidence::Source::moved);
+  hear(table::IntentClaim{"n4", LamportTime{5}, table::Intent::leaving});
   hear(table::DeadClaim{"n4", Incarnation{1}, "n4"});
   EXPECT_EQ(facts.member("n2").presence, Presence::removed);
   EXPECT_EQ(facts.member("n3").presence, Presence::removed);
   EXPECT_EQ(facts.member("n4").presence, Presence::departed);
+}
+
+TEST_F(RolloutRoster, a_leave_needs_the_members_own_word_even_if_nobody_has_missed_it) {
+  for (std::uint8_t last = 2; last <= 5; ++last) add(last);
+  for (const char* name : {"n2", "n3", "n4"}) report(name, 1);
+  hear(table::IntentClaim{"n3", LamportTime{5}, table::Intent::leaving, true});
+  roster.on_report(context(), facts, "n5", Report{.prefix = "web/", .format = kReportFormat, .has_ended = true});
+  for (const char* name : {"n2", "n3", "n4", "n5"}) hear(table::DeadClaim{name, Incarnation{1}, name});
+  hear(table::IntentClaim{"n4", LamportTime{5}, table::Intent::leaving});
+  EXPECT_EQ(facts.member("n2").presence, Presence::removed) << "another zone has given up on it";
+  EXPECT_EQ(facts.member("n3").presence, Presence::removed) << "it was pruned";
+  EXPECT_EQ(facts.member("n4").presence, Presence::removed) << "it was forced to leave";
+  EXPECT_EQ(facts.member("n5").presence, Presence::departed);
+}
+
+TEST_F(RolloutRoster, an_ephemeral_member_that_another_zone_has_given_up_on_counts_until_it_is_forced_to_leave) {
+  config.zone = "north";
+  rebuild();
+  const Bytes tags = wire::encode_tags({{std::string(kEphemeralTag), "yes"}});
+  table::AliveClaim job = alive("job", 1, 2);
+  job.meta = tags;
+  submit(job);
+  report("job", 1);
+  hear(table::DeadClaim{"job", Incarnation{1}, "job"});
+  EXPECT_TRUE(is_in_fleet(facts, "job"));
+  hear(table::IntentClaim{"job", LamportTime{5}, table::Intent::leaving});
+  EXPECT_FALSE(is_in_fleet(facts, "job"));
 }
 
 TEST_F(RolloutRoster, a_late_member_that_returns_from_its_turn_with_an_empty_disk_halts_the_others) {
@@ -57,6 +86,21 @@ TEST_F(RolloutRoster, a_late_member_that_returns_from_its_turn_with_an_empty_dis
     report("n2", 2);
     EXPECT_EQ(judge(facts).late.due == Verdict::Due::halt, phase == Phase::applying);
   }
+}
+
+TEST_F(RolloutRoster, a_new_machine_that_dies_in_its_soak_is_not_hidden_by_a_successor_with_its_name) {
+  add(2);
+  Report soaking{.prefix = "web/", .trial = facts.good.trial(), .phase = Phase::soaking, .format = kReportFormat};
+  soaking.is_late = soaking.is_new = true;
+  const auto halts_after_start = [&](std::uint64_t started, std::uint64_t resumed_from) {
+    soaking.started = started;
+    soaking.resumed_from = resumed_from;
+    roster.on_report(context(), facts, "n2", soaking);
+    return judge(facts).late.due == Verdict::Due::halt;
+  };
+  EXPECT_FALSE(halts_after_start(7, 0));
+  EXPECT_FALSE(halts_after_start(8, 7)) << "it has kept its disk";
+  EXPECT_TRUE(halts_after_start(9, 0));
 }
 
 TEST_F(RolloutRoster, a_member_is_in_doubt_as_soon_as_a_newcomer_has_its_address) {

@@ -24,6 +24,12 @@ bool may_take_part(const component::Context& context, std::string_view member, c
   return certificate != nullptr && context.keys->permits(*certificate, {trust::Resource::rollout, prefix});
 }
 
+// Anybody can declare that a member has left, but only the member can say so in its report.
+Report as_published(const component::Context& context, Report report) {
+  report.has_ended = report.has_ended || table::is_leaving_or_left(context.members.self_row());
+  return report;
+}
+
 }  // namespace
 
 Tracker* Rollouts::track(const std::string& prefix) {
@@ -47,7 +53,8 @@ void Rollouts::track_halted_prefixes(const std::vector<std::string>& changed_key
 }
 
 void Rollouts::publish(Context& context, const Report& report) {
-  const StateWrite write{report_key(report.prefix), encode(report), report.is_stopped ? kStoppedShown : Duration{}};
+  const StateWrite write{report_key(report.prefix), encode(as_published(context, report)),
+                         report.is_stopped ? kStoppedShown : Duration{}};
   registry_->on_command(context, Ask(CommandId{}, WriteState{{write}, true, true}));
 }
 
@@ -84,7 +91,7 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
   const RolloutTask task = session.step(context.now.steady, step, tracker->facts(), tracker->verdicts());
   const auto own = tracker->facts().members.find(self);
   if (is_new || own == tracker->facts().members.end() || !own->second.is_reporting ||
-      is_news(own->second.report, session.report()))
+      is_news(own->second.report, as_published(context, session.report())))
     publish(context, session.report());
   done<StepRollout>(context, id, task);
 }
@@ -264,6 +271,10 @@ bool Rollouts::on_departures(Context& context, const Origin& origin, ByteView bo
 void Rollouts::on_outcome(Context& context, const component::Outcome& outcome) {
   if (!outcome.accepted()) return;
   note_departure(context, outcome);
+  if (context.members.is_self(outcome.member) && outcome.before == Status::alive &&
+      outcome.after != Status::alive) {
+    for (const auto& [prefix, session] : sessions_) publish(context, session.report());
+  }
   for (auto& [name, tracker] : trackers_) tracker.on_outcome(context, outcome);
 }
 
