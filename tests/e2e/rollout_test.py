@@ -446,9 +446,9 @@ def test_the_command_fails_if_one_of_its_prefixes_is_halted_and_replaced(fleet, 
 def test_the_reason_of_a_halt_has_the_output_of_a_long_command_in_whole_characters(fleet):
     (one,) = fleet.in_order(1, then=f": {'x' * 500}; cat $HEARSAY_DIR/conf; ! grep -q bad $HEARSAY_DIR/conf")
     for start in ("bad", "bad!"):
-        run(one, f"kv put web/conf {start}{'ж' * 400} --wait applied", 1)
+        run(one, f"kv put web/conf {start}{'ж' * 400}{start} --wait applied", 1)
         reason = rollout(one)["reason"]
-        assert f"exited with status 1 ({start}ж" in reason and reason.endswith("ж...")
+        assert f"exited with status 1 ({start}ж" in reason and "ж...ж" in reason and reason.endswith(f"ж{start})")
 
 
 def test_the_json_says_what_became_of_the_own_write(fleet):

@@ -135,6 +135,7 @@ std::optional<DirSync::Failed> DirSync::run(const std::string& command, const st
   const std::string how = !ended.late           ? "exited with status " + std::to_string(status)
                           : interrupts_.wait(0) ? "was ended"
                                                 : "was ended after " + base::duration_text(timeout_);
+  if (ended.more_output) ended.output += "\n[the rest of the output was not kept]\n";
   // The reason of a halt has a limited length, and must have room for the status and the output.
   constexpr std::size_t kCommandShownMax = 160;
   return Failed{"`" + base::with_ellipsis(command, kCommandShownMax) + "` " + how, std::move(ended.output)};
@@ -246,9 +247,11 @@ void DirSync::go_back() {
 
 std::string DirSync::error() const {
   if (!failed_) return told_.empty() ? "" : told_.begin()->first + " is left out: " + told_.begin()->second;
-  // The first line is often only a notice.
+  // Some programs name the cause first, and others last. All must fit into the reason of a halt.
+  constexpr std::size_t kShownMax = 390;
+  const std::size_t room = kShownMax - std::min(failed_->why.size(), kShownMax / 2);
   std::string output =
-      base::with_ellipsis(failed_->output.substr(0, failed_->output.find_last_not_of('\n') + 1), 300);
+      base::without_middle(failed_->output.substr(0, failed_->output.find_last_not_of('\n') + 1), room);
   std::ranges::replace(output, '\n', ' ');
   return failed_->why + (output.empty() ? "" : " (" + output + ")");
 }
