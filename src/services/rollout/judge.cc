@@ -341,12 +341,11 @@ class Judge {
       const Participant& member = facts_.member(name);
       if (member.is_up() && member.report.is_stuck)
         return block(Cause::member_stuck, name + ": " + member.report.note);
-      if (member.is_barred && member.presence == Presence::departed)
-        return say(
-            State::running,
-            name +
-                " may no longer take part; the next member follows in a few seconds, once that one has gone back");
       const Phase phase = member.phase_in(trial_);
+      if (member.presence == Presence::departed && (member.is_barred || has_begun(phase)))
+        return say(State::running, name +
+                                       (member.is_barred ? " may no longer take part" : " has left or shut down") +
+                                       "; the next member follows in a few seconds, once that one has gone back");
       (member.is_up() ? by_phase[phase == Phase::announced ? Phase::waiting : phase] : away).push_back(name);
       quiet_for = std::min(quiet_for, member.is_up() ? member.phase_age : member.absent_for);
     }

@@ -125,6 +125,15 @@ TEST_F(RolloutJudge, the_status_says_why_a_member_with_an_earlier_version_waits)
   report.phase = Phase::applying;
   report.trial = report.tried = "earlier";
   EXPECT_EQ(with_member_rows(facts, verdict()).members.front().note, "it is still busy with another version");
+  report.tried.clear();
+  EXPECT_EQ(with_member_rows(facts, verdict()).members.front().note, "")
+      << "release 0.4 does not say what it tries";
+}
+
+TEST_F(RolloutJudge, the_status_names_a_leave_during_a_soak) {
+  set("a", Phase::soaking);
+  set("a", Presence::departed);
+  EXPECT_TRUE(verdict().rollout.reason.starts_with("a has left or shut down;"));
 }
 
 TEST_F(RolloutJudge, a_member_that_had_its_turn_in_a_later_stage_is_waited_for_in_the_first_one) {

@@ -41,8 +41,8 @@ std::string note_of(const Participant& member, const Run& run) {
   if (member.presence == Presence::departed) return "it has left or shut down" + failure;
   if (report.is_stopped) return "its sync does not run" + failure;
   if (report.phase == Phase::failed && !has_failed) return "";  // that was another version
-  if (member.is_up() && is_trying(report.phase) && report.tried != run.version && report.note.empty())
-    return "it is still busy with another version";
+  const bool tries_another = is_trying(report.phase) && !report.tried.empty() && report.tried != run.version;
+  if (member.is_up() && tries_another && report.note.empty()) return "it is still busy with another version";
   return report.note;
 }
 
