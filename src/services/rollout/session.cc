@@ -102,11 +102,12 @@ void Session::judge_crash(const Input& in) {
   if (had_ended) report_.fallback = report_.passed;
 }
 
-// A counter alone would begin again on an empty disk, and a clock alone may be set back.
+// A counter alone would begin again on an empty disk, and a clock alone may be set back. A container
+// may be replaced within a second.
 void Session::on_start(WallTime now) {
-  const auto seconds = std::max<std::int64_t>(now.time_since_epoch() / std::chrono::seconds(1), 0);
+  const auto unix_ms = std::max<std::int64_t>(now.time_since_epoch() / std::chrono::milliseconds(1), 0);
   report_.resumed_from = report_.first_start();
-  report_.started = std::max(report_.started + 1, static_cast<std::uint64_t>(seconds));
+  report_.started = std::max(report_.started + 1, static_cast<std::uint64_t>(unix_ms));
 }
 
 void Session::on_heartbeat(Time now) {
@@ -299,8 +300,8 @@ void Session::begin_without_turn(const Input& in, const Run& run) {
   report_.trial = run.trial();
   report_.tried = run.version;
   report_.is_late = report_.is_new = true;
-  // If a version that no member has survived yet kills this one, the others must know that it had begun.
-  if (in.facts.good.version.empty() && !in.facts.is_alone) heard_at_ = later(in.now, kAnnouncement);
+  // If the version kills this member, the others must know that it had begun.
+  if (!in.facts.is_alone) heard_at_ = later(in.now, kAnnouncement);
   had_contact_ = false;
 }
 

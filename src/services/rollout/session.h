@@ -87,7 +87,7 @@ class Session {
   Time deadline_ = kNever;
   Time task_deadline_ = kNever;             // heartbeats do not move it
   Time since_{};                            // of the phase
-  Time heard_at_{};                         // a first version is applied no earlier
+  Time heard_at_{};                         // without a turn, a version is applied no earlier
   bool has_crashed_after_passing_ = false;  // and it is not yet known whether that counts
   bool has_read_store_ = false;
   Time crash_judged_by_ = kNever;

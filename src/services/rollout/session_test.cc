@@ -243,7 +243,7 @@ TEST_F(RolloutSession, a_new_machine_needs_no_turn_but_is_watched) {
   machine.present.clear();
   reboot();
   unhealthy = "web is starting";
-  EXPECT_EQ(run(1), "new");
+  EXPECT_EQ(run(2), "new");
   run(40);
   EXPECT_EQ(verdict().due, Verdict::Due::nothing);
   EXPECT_EQ(run(10), "new");
@@ -356,6 +356,24 @@ TEST_F(FirstVersion, needs_a_turn_on_a_machine_with_files_once_another_has_passe
   EXPECT_EQ(run(1), "own");
   EXPECT_EQ(run(5), "new");
   EXPECT_EQ(own().turns, 1u);
+}
+
+TEST_F(RolloutSession, a_new_machine_applies_its_files_only_after_the_others_can_have_heard_of_that) {
+  machine.present = machine.memory = "";
+  facts.present = facts.good;
+  reboot();
+  EXPECT_EQ(run(1), "");
+  EXPECT_EQ(own().phase, Phase::applying);
+  EXPECT_EQ(run(1), "old");
+}
+
+TEST_F(RolloutSession, two_machines_that_start_within_a_second_can_be_told_apart) {
+  const auto first_start_at = [](WallTime time) {
+    Session started("a", StepRollout{.prefix = "web/", .stages = "1"});
+    started.on_start(time);
+    return started.report().first_start();
+  };
+  EXPECT_LT(first_start_at(WallTime(100s)), first_start_at(WallTime(100s + 50ms)));
 }
 
 }  // namespace hearsay::services::rollout::test
