@@ -2,10 +2,12 @@
 import signal
 import subprocess
 
+import pytest
+
 from support.cluster import HEARSAY, ROOT, wait_until
+from support.fleet import FAILS_IF_BAD, has, names_up, rollout, run
 
 RELEASED = ROOT / "build/released/hearsay"
-FAILS_IF_BAD = "cat $HEARSAY_DIR/conf >> $HEARSAY_DIR/../seen; ! grep -q bad $HEARSAY_DIR/conf"
 
 
 def test_a_halt_survives_an_upgrade_and_every_pair_of_agent_and_sync_takes_its_turn(cluster, request):
@@ -52,3 +54,20 @@ def test_a_halt_survives_an_upgrade_and_every_pair_of_agent_and_sync_takes_its_t
     for writer in (agents[0], agents[3]):
         roll_out(writer, f"good-{writer.name}", "done")
         roll_out(writer, f"bad-{writer.name}", "halted")
+
+
+@pytest.mark.parametrize("how", ["leave", "shutdown"])
+def test_an_orderly_end_during_a_soak_does_not_hold_up_an_old_member(fleet, how):
+    first, writer, old = fleet.in_order(3, soak="4s")
+    old.end(signal.SIGTERM)
+    old.program = RELEASED
+    old.start()
+    wait_until("its sync is back", lambda: len(names_up(old)) == len(names_up(writer)) == 3, 60)
+    run(writer, "kv put web/conf 3")
+    wait_until("the first one soaks", lambda: (first.name, "soaking") in [(row["name"], row["state"]) for row in rollout(old)["members"]])
+    if how == "leave":
+        run(first, "leave")
+    else:
+        first.end(signal.SIGTERM)
+    run(writer, "rollout status web/ --wait --timeout 80s")
+    assert has(old) == "3"

@@ -39,6 +39,26 @@ std::vector<WriteKv> split_into_writes(std::vector<KvChange> changes) {
   return writes;
 }
 
+std::string stored_orders(Orders orders) {
+  for (const std::string& name : orders.skipped) orders.departed.erase(name);
+  orders.skipped.insert(orders.departed.begin(), orders.departed.end());
+  return encode(std::move(orders));
+}
+
+// See Orders::departed.
+std::set<std::string> departed_for_old_members(const Facts& facts, const Run& run, const Plan& plan) {
+  const bool has_old_member = std::ranges::any_of(facts.members, [](const auto& member) {
+    return member.second.is_known() && member.second.report.format < kReportFormat;
+  });
+  const std::string trial = run.trial();
+  std::set<std::string> departed;
+  for (const std::string& name : plan.gone) {
+    const bool seems_crashed = has_old_member && facts.member(name).phase_in(trial) != Phase::waiting;
+    if (seems_crashed || run.orders.departed.contains(name)) departed.insert(name);
+  }
+  return departed;
+}
+
 }  // namespace
 
 std::string prefix_of_halt(std::string_view key) {
@@ -114,6 +134,7 @@ ReadRolloutVersion::Answer Ledger::last_good() const {
 
 void Ledger::read_run(Run& run) const {
   run.orders = record<Orders>("orders/" + run.id).value_or(Orders{});
+  for (const std::string& name : run.orders.departed) run.orders.skipped.erase(name);
   // Each halt has a key of its own, so that no concurrent write replaces it. Release 0.4 only has "end/".
   std::vector<End> ends{record<End>("end/" + run.id).value_or(End{})};
   for (const KvEntry& entry : read(ListKv{key("halt/" + run.id + ".")})) ends.push_back(decode<End>(entry.value));
@@ -239,10 +260,16 @@ std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, cons
   switch (verdict.due) {
     case Verdict::Due::nothing:
       break;
-    case Verdict::Due::plan:
+    case Verdict::Due::plan: {
       if (!run.plan) changes = delete_old_runs(facts);
-      changes.push_back(plan_change(run, run.plan ? revise_plan(facts) : make_plan(facts)));
+      Plan plan = run.plan ? revise_plan(facts) : make_plan(facts);
+      Orders orders = run.orders;
+      orders.departed = departed_for_old_members(facts, run, plan);
+      if (orders.departed != run.orders.departed)
+        changes.push_back({key("orders/" + run.id), stored_orders(orders)});
+      changes.push_back(plan_change(run, std::move(plan)));
       break;
+    }
     case Verdict::Due::halt:
       changes = {halt_change(run, verdict.failure), {key("end/" + run.id), encode(verdict.failure)}};
       break;
@@ -259,7 +286,7 @@ std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, cons
 }
 
 WriteKv Ledger::write_for(const Run& before, const Run& after) const {
-  std::vector<KvChange> changes{{key("orders/" + after.id), encode(after.orders)}};
+  std::vector<KvChange> changes{{key("orders/" + after.id), stored_orders(after.orders)}};
   if (after.plan && after.plan != before.plan) changes.push_back(plan_change(after, *after.plan));
   if (after.halt && !before.halt) changes.push_back(halt_change(after, *after.halt));
   return {std::move(changes)};

@@ -13,6 +13,7 @@ namespace {
 Run next_attempt(Run run, Facts facts) {
   ++run.orders.attempt;
   run.orders.is_aborted = false;
+  run.orders.departed.clear();
   run.halt.reset();
   facts.version_age = {};
   if (!facts.is_present_good()) run.plan = make_plan(facts);

@@ -169,12 +169,16 @@ struct Orders {
   bool is_at_once = false;
   std::set<std::string> skipped{};   // they have their turn after the last stage
   std::set<std::string> left_out{};  // they were skipped after a failure or after the last stage, and have no turn
+  // No operator's word: these have ended in order during their turn. Release 0.4 takes that for a crash, so the
+  // stored record also lists them as skipped.
+  std::set<std::string> departed{};
   void each(auto field) {
     field("attempt", attempt);
     field("aborted", is_aborted);
     field("all", is_at_once);
     field("skip", skipped);
     field("omit", left_out);
+    field("departed", departed);
   }
 };
 
