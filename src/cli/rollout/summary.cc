@@ -131,7 +131,8 @@ std::string rollout_remarks(const api::Rollout& rollout) {
   const auto has_halted_version = [&](const api::RolloutMember& member) {
     const auto past = std::ranges::find(rollout.history, member.version, &api::PastRollout::version);
     return is_in_state(member, MemberState::down) && member.version != rollout.good &&
-           past != rollout.history.end() && past->state == name_of(Rollout::State::halted);
+           past != rollout.history.end() &&
+           (past->state == name_of(Rollout::State::halted) || past->state == name_of(Rollout::State::aborted));
   };
   text +=
       remark("these may keep a halted version until their sync runs", members_with(rollout, has_halted_version));

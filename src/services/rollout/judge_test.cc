@@ -130,6 +130,14 @@ TEST_F(RolloutJudge, the_status_says_why_a_member_with_an_earlier_version_waits)
       << "release 0.4 does not say what it tries";
 }
 
+TEST_F(RolloutJudge, a_halt_lists_an_old_member_that_has_left_with_the_version) {
+  facts.members["old"] = {.presence = Presence::departed, .report = {.prefix = "web/", .has = "new"}};
+  facts.present.halt = End{.failure = "b is not healthy"};
+  const Rollout::Member row = with_member_rows(facts, verdict()).members.back();
+  EXPECT_EQ(row.name, "old");
+  EXPECT_TRUE(row.has_tried);
+}
+
 TEST_F(RolloutJudge, the_status_names_a_leave_during_a_soak) {
   set("a", Phase::soaking);
   set("a", Presence::departed);

@@ -90,6 +90,12 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
   for (const std::string& name : facts.missed) {
     if (facts.former.contains(name)) add(name, 0);
   }
+  // A sync of release 0.4 does not go back without its agent.
+  for (const auto& [name, member] : facts.members) {
+    const bool keeps_it =
+        member.is_known() && member.report.format < kReportFormat && member.report.has == facts.shown().version;
+    if (keeps_it && verdict.course == Verdict::Course::go_back) add(name, 0);
+  }
   if (!verdict.lost.empty()) add(verdict.lost, 0);  // it holds up the rollout even after `force-leave`
   return rollout;
 }
