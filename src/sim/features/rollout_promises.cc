@@ -156,19 +156,15 @@ void RolloutPromises::check_success(Place place, const Rollout& rollout) {
   History& history = histories_[rollout.version];
   const RolledVersion& version = versions_.at(rollout.version);
   if (std::exchange(history.is_done, true) || history.is_first) return;
-  // The machines that have run from the beginning, and that no operator has taken out. Those that have
+  // The machines that have run from the beginning, and whose role lets them take part. Those that have
   // passed are members in any case, however often they have restarted.
   std::size_t steady = 0;
   for (const auto& [other, machine] : machines_) {
-    const auto removes_it = [subject = other](const Fault& fault) {
-      return (fault.what == Fault::What::force_leave || fault.what == Fault::What::prune) && fault.other == subject;
-    };
-    // Behind a cut, the machine itself does not hear of that. The status lags behind the end of a bar.
+    // Behind a cut, the machine itself does not hear that it is barred. The status lags behind the end of a bar.
     const auto barred = agents_.last_barred.find(other);
     const bool is_barred =
         barred != agents_.last_barred.end() && agents_.clock() - barred->second < std::chrono::seconds(5);
-    const bool has_stayed = !is_barred && machine.up_since == Duration{} && agents_.runs(other) &&
-                            std::ranges::none_of(agents_.plan().faults, removes_it);
+    const bool has_stayed = !is_barred && machine.up_since == Duration{} && agents_.runs(other);
     if (other < agents_.plan().nodes && (has_stayed || history.staged.proven.contains(other))) ++steady;
   }
   const std::size_t proven = history.staged.proven.size();
