@@ -14,6 +14,12 @@ bool has_past_before(const Report& report, const std::string& version) {
   return !report.trial.empty() && (report.tried != version || report.trial != first_run_of(version).trial());
 }
 
+// A member that took part before this node started has not reported since, so it may have had another version.
+// Being listed is not enough: in a new cluster, a peer's list can arrive just before the reports.
+bool may_miss_earlier_version(const Facts& facts) {
+  return !facts.former.empty() && (facts.has_whole_saved_list || facts.awaits_former || !facts.unheard.empty());
+}
+
 }  // namespace
 
 Run first_run_of(const std::string& version) { return {version, id_of({version, ""})}; }
@@ -26,6 +32,7 @@ bool is_present_first(const Facts& facts) {
   const bool has_begun_as_first = std::ranges::any_of(facts.members, [&](const auto& member) {
     return member.second.report.is_new && member.second.report.trial == trial;
   });
+  if (!has_begun_as_first && may_miss_earlier_version(facts)) return false;
   const auto has_past = [&](const auto& member) {
     const Report& report = member.second.report;
     // Release 0.4 names a trial as soon as any other member does.

@@ -267,6 +267,18 @@ TEST_F(RolloutJudge, an_old_release_that_names_the_trial_of_a_first_version_give
   EXPECT_TRUE(is_present_first(facts));
 }
 
+TEST_F(RolloutJudge, a_version_is_not_the_first_while_a_member_from_before_a_restart_is_missing) {
+  facts.good = {};
+  facts.present = first_run_of("new");
+  facts.members = {{"a", {.presence = Presence::up, .report = {.prefix = "web/", .format = kReportFormat}}}};
+  facts.former = {"b"};
+  EXPECT_TRUE(is_present_first(facts)) << "in a new cluster, the report of b is on its way";
+  facts.has_whole_saved_list = true;
+  EXPECT_FALSE(is_present_first(facts));
+  facts.members["a"].report = {.trial = facts.present.trial(), .tried = "new", .is_new = true};
+  EXPECT_TRUE(is_present_first(facts)) << "it had begun as the first before the restart";
+}
+
 TEST_F(RolloutJudge, nothing_is_done_unless_somebody_has_passed) {
   for (auto& [name, member] : facts.members) member.report.excluded = "new";
   facts.present.plan = revise_plan(facts);

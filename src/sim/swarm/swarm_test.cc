@@ -104,6 +104,7 @@ TEST(Swarm, seeds_that_once_failed_do_not_fail_again) {
 
 TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
   static constexpr std::pair<std::uint64_t, const char*> kFound[] = {
+      {2191387, "after a power cut, the only member that knew of an earlier version came back last"},
       {1948828, "a member lost its fallback after a crash, and took the next version without a turn"},
       {1947867, "a wiped agent took itself for a new cluster, although old members sent it heartbeats"},
       {1947360, "the farewell of a barred member hid that the version had killed its earlier run"},
