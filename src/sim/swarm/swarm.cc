@@ -2,23 +2,15 @@
 
 #include <algorithm>
 
+#include "sim/swarm/drawing.h"
+#include "sim/swarm/rollout_plans.h"
+
 namespace hearsay::sim {
 
 namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-
-Duration any_of(base::Rng& rng, Duration low, Duration high) {
-  const auto steps = static_cast<std::uint64_t>((high - low) / milliseconds(1)) + 1;
-  return low + milliseconds(rng.bounded(steps));
-}
-
-// At least one node must be outside, or the partition is no fault.
-void leave_somebody_out(Fault& fault, std::size_t nodes) {
-  if (kind_of(fault.what).subject != FaultKind::Subject::group || fault.other > 0) return;
-  fault.place = std::min(fault.place, nodes - 2);
-}
 
 Fault any_fault(base::Rng& rng, std::size_t nodes, Duration until) {
   using What = Fault::What;
@@ -243,54 +235,8 @@ ClusterPlan any_plan(std::uint64_t seed, Family family, bool kv) {
   return plan;
 }
 
-// Cuts between the zones end before `chaos`.
-void add_zones(ClusterPlan& plan, Duration chaos) {
-  base::Rng rng = base::Rng(plan.seed).fork("zones");
-  plan.zoned = true;
-  const std::size_t nodes = rng.chance(0.3) ? 2 + rng.bounded(plan.nodes - 1) : nodes_in_all(plan);
-  const std::size_t zones = std::min<std::size_t>(nodes, 2 + rng.bounded(3));
-  for (std::size_t i = 0; i < zones; ++i)
-    plan.zones.push_back(
-        {std::string(1, static_cast<char>('a' + i)), i * nodes / zones, (i + 1) * nodes / zones - 1});
-  for (auto left = rng.bounded(4); left > 0; --left) {
-    const Zone& zone = plan.zones[rng.bounded(zones)];
-    const Zone& other = plan.zones[rng.bounded(zones)];
-    Fault cut{.what = Fault::What::cut, .place = zone.last, .other = zone.first};
-    cut.at = any_of(rng, Duration{}, chaos / 2);
-    cut.lasts = any_of(rng, seconds(1), chaos / 2);
-    if (&other != &zone) cut.against.emplace(other.first, other.last);
-    if (std::max(zone.last, other.last) < plan.nodes && zone.last - zone.first + 1 < plan.nodes)
-      plan.faults.push_back(cut);
-  }
-}
-
 // ---- all features together ----
 
-// Things go wrong when they meet. So most of them happen within a few seconds of some busy moments.
-class Moments {
- public:
-  Moments(base::Rng& rng, Duration until) : rng_(rng), until_(until) {
-    for (auto left = 1 + rng.bounded(4); left > 0; --left) busy_.push_back(any_of(rng, seconds(5), until));
-  }
-  Duration pick() {
-    if (rng_.chance(0.4)) return any_of(rng_, Duration{}, until_);
-    const Duration busy = busy_[rng_.bounded(busy_.size())];
-    const Duration spread = rng_.chance(0.3) ? milliseconds(100) : seconds(5);
-    return busy + any_of(rng_, -spread, spread);
-  }
-
- private:
-  base::Rng& rng_;
-  Duration until_;
-  std::vector<Duration> busy_;
-};
-
-// A kind of fault that a plan has with this chance, and then up to `most` times.
-struct Ingredient {
-  Fault::What what;
-  double chance;
-  std::uint64_t most;
-};
 constexpr Ingredient kIngredients[] = {
     {Fault::What::crash, 0.3, 2},          {Fault::What::restart, 0.5, 4},   {Fault::What::stop, 0.5, 4},
     {Fault::What::crash_on_write, 0.4, 4}, {Fault::What::wipe, 0.25, 2},     {Fault::What::restore, 0.2, 2},
@@ -302,43 +248,6 @@ constexpr Ingredient kIngredients[] = {
     {Fault::What::query, 0.4, 15},         {Fault::What::kv, 0.5, 30},       {Fault::What::health, 0.7, 6},
     {Fault::What::keys, 0.4, 8},           {Fault::What::file, 0.2, 4},
 };
-
-// Operators remove members that are down, so this one aims at the victim of an earlier fault, if there is any.
-void aim_removal(base::Rng& rng, const ClusterPlan& plan, Fault& removal) {
-  std::vector<Fault> ends = plan.faults;
-  std::erase_if(ends, [](const Fault& fault) {
-    return kind_of(fault.what).subject != FaultKind::Subject::node ||
-           (!is_for_ever(fault) && fault.lasts < seconds(5));
-  });
-  if (ends.empty()) return;
-  const Fault& end = ends[rng.bounded(ends.size())];
-  removal.other = end.place;
-  removal.place = (end.place + 1 + rng.bounded(plan.nodes - 1)) % plan.nodes;
-  if (removal.at < end.at) removal.at = end.at + any_of(rng, seconds(1), seconds(10));
-}
-
-void add_fault(base::Rng& rng, ClusterPlan& plan, Fault fault, Duration longest) {
-  using What = Fault::What;
-  const FaultKind& kind = kind_of(fault.what);
-  if (fault.what == What::health && plan.services == 0) return;
-  fault.place = rng.bounded(fault.what == What::health ? plan.services : plan.nodes);
-  if (kind.subject == FaultKind::Subject::group) fault.other = rng.bounded(fault.place + 1);
-  if (kind.subject == FaultKind::Subject::link)
-    fault.other = (fault.place + 1 + rng.bounded(plan.nodes - 1)) % plan.nodes;
-  if (kind.subject == FaultKind::Subject::share)
-    fault.share = fault.what != What::loss && rng.chance(0.7) ? 1 : rng.unit();
-  if (kind.subject == FaultKind::Subject::count) fault.count = 1 + rng.bounded(2);
-  if (kind.lasts != FaultKind::Lasts::no) {
-    const Duration most = rng.chance(0.5) ? seconds(5) : longest;
-    fault.lasts = any_of(rng, milliseconds(200), most);
-  }
-  if (kind.extra == FaultKind::Extra::window) fault.amount = any_of(rng, Duration{}, seconds(10));
-  if (fault.what == What::force_leave || fault.what == What::prune) aim_removal(rng, plan, fault);
-  if (fault.what == What::restore)
-    plan.faults.push_back({.what = What::backup, .at = any_of(rng, Duration{}, fault.at), .place = fault.place});
-  leave_somebody_out(fault, plan.nodes);
-  plan.faults.push_back(fault);
-}
 
 // Machines come and go, and the cluster is old: its limits are so low that they are reached.
 void add_churn(base::Rng rng, ClusterPlan& plan, Duration at) {
@@ -372,21 +281,6 @@ void add_burst(base::Rng rng, ClusterPlan& plan, Duration chaos) {
   }
 }
 
-// Versions are written at the moments of other faults, or so that those meet a later stage.
-void add_rollouts(base::Rng rng, ClusterPlan& plan, Moments& moments, Duration chaos) {
-  if (!rng.chance(0.25)) return;
-  for (auto left = 1 + rng.bounded(4); left > 0; --left) {
-    Fault fault{.what = Fault::What::rollout, .at = std::min(moments.pick(), chaos)};
-    fault.place = rng.bounded(plan.nodes);
-    if (rng.chance(0.5)) fault.at -= any_of(rng, Duration{}, std::min<Duration>(fault.at, seconds(12)));
-    if (rng.chance(0.2)) {
-      fault.what = Fault::What::deadly_rollout;
-      fault.lasts = any_of(rng, seconds(5), seconds(60));
-    }
-    plan.faults.push_back(fault);
-  }
-}
-
 void choose_agents_and_network(base::Rng& rng, ClusterPlan& plan) {
   plan.nodes = 3 + rng.bounded(5);
   plan.config = Config::of(rng.chance(0.25) ? Profile::local : Profile::lan);
@@ -409,83 +303,6 @@ void maybe_add_rare_fault(base::Rng rng, ClusterPlan& plan, Duration longest) {
   plan.faults.push_back(fault);
 }
 
-// Call this after the faults are chosen, because some of them rule identities out.
-void choose_identities(ClusterPlan& plan) {
-  plan.identities = can_have_identities(plan) && base::Rng(plan.seed).fork("identities").chance(0.5);
-  // In Serf's format, pings and their rumors have no checksum. So without keys, a flipped bit makes another event.
-  if (!plan.identities)
-    std::erase_if(plan.faults, [](const Fault& fault) { return fault.what == Fault::What::corrupt; });
-  plan.thief = plan.identities && base::Rng(plan.seed).fork("thief").chance(0.5);
-  plan.limited_roles = plan.identities && base::Rng(plan.seed).fork("roles").chance(0.6);
-}
-
-// The run ends as soon as all agree, which takes a fraction of the time that they may need.
-void set_times(ClusterPlan& plan, Duration chaos) {
-  plan.duration = std::chrono::ceil<seconds>(chaos) + seconds(40);
-  plan.patience = quiet_time(plan.config, nodes_in_all(plan));
-  plan.settle_max = 8 * (plan.config.swim.stream_timeout + plan.config.contact.reconnect_interval);
-}
-
-// Most members are ephemeral workers. The servers are cut off from them, restart, and get a new version. Faults
-// that are drawn one by one hardly ever meet in this way.
-ClusterPlan with_restarting_rack(base::Rng rng, ClusterPlan plan) {
-  using What = Fault::What;
-  const std::size_t servers = 1 + rng.bounded(plan.nodes / 2);
-  plan.ephemeral = plan.nodes - servers;
-  plan.voters = 0;
-  Fault cut{.what = What::cut, .at = any_of(rng, seconds(20), seconds(30)), .place = servers - 1};
-  cut.lasts = any_of(rng, seconds(30), seconds(150));
-  plan.faults.push_back(cut);
-  const Duration restart_at = cut.at + any_of(rng, -seconds(3), cut.lasts / 2);
-  for (Place server = 0; server < servers; ++server) {
-    static constexpr What kEnds[] = {What::stop, What::restart, What::power_off};
-    Fault end{.what = kEnds[rng.bounded(std::size(kEnds))], .place = server};
-    end.at = restart_at + any_of(rng, Duration{}, seconds(2));
-    end.lasts = any_of(rng, seconds(1), seconds(6));
-    plan.faults.push_back(end);
-  }
-  for (auto left = 1 + rng.bounded(2); left > 0; --left) {
-    Fault write{.what = What::rollout, .at = any_of(rng, restart_at, end_of(cut))};
-    write.place = rng.bounded(rng.chance(0.7) ? servers : plan.nodes);
-    plan.faults.push_back(write);
-  }
-  // A worker is scaled in while the servers cannot see that.
-  if (rng.chance(0.3))
-    plan.faults.push_back({.what = What::leave, .at = any_of(rng, cut.at, end_of(cut)), .place = plan.nodes - 1});
-  choose_identities(plan);
-  plan.thief = false;
-  set_times(plan, end_of(cut));
-  return plan;
-}
-
-// Less than half of the nodes are cut off, and restart or are wiped one after the other, often before they have
-// noticed the cut. Then they get a new version.
-ClusterPlan with_rack_restarting_in_turn(base::Rng rng, ClusterPlan plan) {
-  using What = Fault::What;
-  plan.nodes = std::max<std::size_t>(plan.nodes, 5);
-  const std::size_t rack = 2 + rng.bounded((plan.nodes - 3) / 2);
-  plan.ephemeral = rng.bounded(plan.nodes - rack + 1);
-  plan.without_sync = rng.chance(0.3) ? 1 + rng.bounded(plan.nodes / 2) : 0;
-  plan.voters = 0;
-  Fault cut{.what = What::cut, .at = any_of(rng, seconds(20), seconds(30)), .place = rack - 1};
-  Duration next = cut.at + any_of(rng, -seconds(3), seconds(25));
-  for (Place place = 0; place < rack; ++place) {
-    static constexpr What kEnds[] = {What::stop, What::stop, What::restart, What::power_off, What::wipe};
-    Fault end{.what = kEnds[rng.bounded(std::size(kEnds))], .at = next, .place = place};
-    end.lasts = any_of(rng, seconds(1), seconds(3));
-    plan.faults.push_back(end);
-    next = end_of(end) + any_of(rng, seconds(1), seconds(8));
-  }
-  next += any_of(rng, Duration{}, seconds(70));
-  plan.faults.push_back({.what = What::rollout, .at = next, .place = rng.bounded(rack)});
-  cut.lasts = next + seconds(50) - cut.at;
-  plan.faults.push_back(cut);
-  choose_identities(plan);
-  plan.thief = false;
-  set_times(plan, end_of(cut));
-  return plan;
-}
-
 }  // namespace
 
 // Tests name seeds that have found bugs. So a new choice gets a random stream of its own, which leaves the other
@@ -504,20 +321,16 @@ ClusterPlan all_swarm_plan(std::uint64_t seed) {
   if (is_long) plan.config.kv.tombstone_age = plan.config.state.tombstone_age = std::chrono::minutes(1);
   const Duration longest = is_long ? seconds(200) : seconds(40);
   Moments moments(rng, any_of(rng, seconds(10), longest + seconds(20)));
-  for (const Ingredient& ingredient : kIngredients) {
-    if (!rng.chance(ingredient.chance)) continue;
-    for (auto left = 1 + rng.bounded(ingredient.most); left > 0; --left)
-      add_fault(rng, plan, {.what = ingredient.what, .at = moments.pick()}, longest);
-  }
+  add_ingredients(rng, plan, kIngredients, moments, longest);
   base::Rng age = base::Rng(seed).fork("churn");
   const base::Rng visits = age.fork("plan");
   add_churn(visits, plan, any_of(age, Duration{}, longest));
   maybe_add_rare_fault(base::Rng(seed).fork("rare"), plan, longest);
-  Duration chaos = seconds(10);
-  for (const Fault& fault : plan.faults) chaos = std::max(chaos, end_of(fault));
+  Duration chaos = end_of_faults(plan);
   if (plan.config.family == Family::swim && rng.chance(0.35)) add_zones(plan, chaos);
   choose_identities(plan);
-  add_rollouts(base::Rng(seed).fork("rollouts"), plan, moments, chaos);
+  if (base::Rng rollouts = base::Rng(seed).fork("rollouts"); rollouts.chance(0.25))
+    add_rollouts(rollouts, plan, moments, chaos, 0.2);
   add_burst(base::Rng(seed).fork("burst"), plan, chaos);
   for (const Fault& fault : plan.faults)
     chaos = std::max(chaos, fault.what == Fault::What::deadly_rollout ? end_of(fault) : chaos);

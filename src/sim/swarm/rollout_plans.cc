@@ -1,0 +1,78 @@
+#include "sim/swarm/rollout_plans.h"
+
+#include <algorithm>
+
+namespace hearsay::sim {
+
+using std::chrono::seconds;
+
+void add_rollouts(base::Rng& rng, ClusterPlan& plan, Moments& moments, Duration chaos, double deadly) {
+  for (auto left = 1 + rng.bounded(4); left > 0; --left) {
+    Fault fault{.what = Fault::What::rollout, .at = std::min(moments.pick(), chaos)};
+    fault.place = rng.bounded(plan.nodes);
+    if (rng.chance(0.5)) fault.at -= any_of(rng, Duration{}, std::min<Duration>(fault.at, seconds(12)));
+    if (rng.chance(deadly)) {
+      fault.what = Fault::What::deadly_rollout;
+      fault.lasts = any_of(rng, seconds(5), seconds(60));
+    }
+    plan.faults.push_back(fault);
+  }
+}
+
+ClusterPlan with_restarting_rack(base::Rng rng, ClusterPlan plan) {
+  using What = Fault::What;
+  const std::size_t servers = 1 + rng.bounded(plan.nodes / 2);
+  plan.ephemeral = plan.nodes - servers;
+  plan.voters = 0;
+  Fault cut{.what = What::cut, .at = any_of(rng, seconds(20), seconds(30)), .place = servers - 1};
+  cut.lasts = any_of(rng, seconds(30), seconds(150));
+  plan.faults.push_back(cut);
+  const Duration restart_at = cut.at + any_of(rng, -seconds(3), cut.lasts / 2);
+  for (Place server = 0; server < servers; ++server) {
+    static constexpr What kEnds[] = {What::stop, What::restart, What::power_off};
+    Fault end{.what = kEnds[rng.bounded(std::size(kEnds))], .place = server};
+    end.at = restart_at + any_of(rng, Duration{}, seconds(2));
+    end.lasts = any_of(rng, seconds(1), seconds(6));
+    plan.faults.push_back(end);
+  }
+  for (auto left = 1 + rng.bounded(2); left > 0; --left) {
+    Fault write{.what = What::rollout, .at = any_of(rng, restart_at, end_of(cut))};
+    write.place = rng.bounded(rng.chance(0.7) ? servers : plan.nodes);
+    plan.faults.push_back(write);
+  }
+  // A worker is scaled in while the servers cannot see that.
+  if (rng.chance(0.3))
+    plan.faults.push_back({.what = What::leave, .at = any_of(rng, cut.at, end_of(cut)), .place = plan.nodes - 1});
+  choose_identities(plan);
+  plan.thief = false;
+  set_times(plan, end_of(cut));
+  return plan;
+}
+
+ClusterPlan with_rack_restarting_in_turn(base::Rng rng, ClusterPlan plan) {
+  using What = Fault::What;
+  plan.nodes = std::max<std::size_t>(plan.nodes, 5);
+  const std::size_t rack = 2 + rng.bounded((plan.nodes - 3) / 2);
+  plan.ephemeral = rng.bounded(plan.nodes - rack + 1);
+  plan.without_sync = rng.chance(0.3) ? 1 + rng.bounded(plan.nodes / 2) : 0;
+  plan.voters = 0;
+  Fault cut{.what = What::cut, .at = any_of(rng, seconds(20), seconds(30)), .place = rack - 1};
+  Duration next = cut.at + any_of(rng, -seconds(3), seconds(25));
+  for (Place place = 0; place < rack; ++place) {
+    static constexpr What kEnds[] = {What::stop, What::stop, What::restart, What::power_off, What::wipe};
+    Fault end{.what = kEnds[rng.bounded(std::size(kEnds))], .at = next, .place = place};
+    end.lasts = any_of(rng, seconds(1), seconds(3));
+    plan.faults.push_back(end);
+    next = end_of(end) + any_of(rng, seconds(1), seconds(8));
+  }
+  next += any_of(rng, Duration{}, seconds(70));
+  plan.faults.push_back({.what = What::rollout, .at = next, .place = rng.bounded(rack)});
+  cut.lasts = next + seconds(50) - cut.at;
+  plan.faults.push_back(cut);
+  choose_identities(plan);
+  plan.thief = false;
+  set_times(plan, end_of(cut));
+  return plan;
+}
+
+}  // namespace hearsay::sim

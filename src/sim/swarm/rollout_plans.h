@@ -1,0 +1,20 @@
+// The swarm's plans for rollouts. Faults that are drawn one by one hardly ever meet in these ways.
+#pragma once
+
+#include "sim/swarm/drawing.h"
+
+namespace hearsay::sim {
+
+// Versions are written at the moments of other faults, or so that those meet a later stage. `deadly` is the share
+// of those that kill their machines.
+void add_rollouts(base::Rng& rng, ClusterPlan& plan, Moments& moments, Duration chaos, double deadly);
+
+// These complete a plan that has its agents and its network.
+
+// Most members are ephemeral workers. The servers are cut off from them, restart, and get a new version.
+ClusterPlan with_restarting_rack(base::Rng rng, ClusterPlan plan);
+// Less than half of the nodes are cut off, and restart or are wiped one after the other, often before they have
+// noticed the cut. Then they get a new version.
+ClusterPlan with_rack_restarting_in_turn(base::Rng rng, ClusterPlan plan);
+
+}  // namespace hearsay::sim
