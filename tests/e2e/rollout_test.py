@@ -1,5 +1,4 @@
-"""`kv sync --stages` and `file sync --stages` on real agents, with real nginx under load."""
-import hashlib
+"""`kv sync --stages` on real agents, with real nginx under load."""
 import http.client
 import json
 import os
@@ -117,22 +116,6 @@ def test_a_new_machine_that_leaves_in_its_soak_says_so_in_its_report(fleet):
     assert rollout(first)["state"] == "done"
 
 
-def test_the_deletion_of_a_file_is_followed_like_any_version(fleet, tmp_path):
-    agents = n1, _ = fleet.add(), fleet.add()
-    (tmp_path / "file").write_text("1")
-    for name in ("conf", "extra"):
-        run(n1, f"file put {tmp_path}/file --as web/{name} --wait 2")
-    for one in agents:
-        fleet.sync(one, kind="file", then="cat $HEARSAY_DIR/conf")
-    fleet.settle()
-    assert "--wait" in run(n1, "file delete web/extra --wait all", 2)
-    assert "done: 2 members" in run(n1, "file delete web/extra --wait applied")
-    assert not any((one.home / "web/extra").exists() for one in agents)
-    run(n1, f"file put {tmp_path}/file --as web/extra --wait applied")
-    assert "halted in stage 1" in run(n1, "file delete web/conf --wait applied", 1)
-    assert [has(one) for one in agents] == ["1", "1"]
-
-
 def test_a_sync_goes_back_by_itself_if_the_records_are_deleted(fleet):
     first, second = fleet.in_order(2)
     wait_until("the trial is over", lambda: "phase" not in (first.home / "web/..rollout").read_text())
@@ -178,52 +161,6 @@ def test_a_rack_that_is_cut_off_reports_no_success_and_the_halt_outlasts_the_par
     wait_until("all have met", lambda: all(row["state"] != "down" for one in agents for row in rollout(one)["members"]), 120)
     run(far[0], "rollout resume web")
     wait_until("all have it", lambda: [has(one) for one in agents] == ["3"] * 5, 120)
-
-
-def test_a_newcomer_gets_the_last_good_file_after_several_bad_ones(fleet, tmp_path):
-    agents = [fleet.add() for _ in range(2)]
-
-    def put(text, wait, status=0):
-        (tmp_path / "conf").write_text(text)
-        return run(agents[0], f"file put {tmp_path}/conf --as web/conf --wait {wait}", status)
-
-    put("1", 2)
-    for one in agents:
-        fleet.sync(one, kind="file")
-    fleet.settle()
-    put(good := "x" * 3_000_000, "applied")
-    for text in ("bad1", "bad2", "bad3"):
-        assert "2 members have the version before" in put(text, "applied", 1)
-    fleet.sync(new := fleet.add(), kind="file")
-    wait_until("the newcomer has it", lambda: seen(new) == good, 60)
-    assert sorted("bad" in seen(one) for one in agents) == [False, True]
-    assert "done: 3 members" in run(new, "file rollback web/conf --wait applied")
-    assert rollout(new)["history"][0]["state"] == "halted", "the last good version needs no stages"
-    put("4", "applied")
-    run(agents[0], "file rollback web/conf --wait applied")
-    assert has(new) == good
-    run(new, f"file rollback web/conf --to {hashlib.sha256(b'4').hexdigest()[:8].upper()} --wait applied")
-    assert has(new) == "4"
-    assert "knows no version" in run(new, "file rollback web/conf --to 0000", 1)
-
-
-def test_a_member_that_a_file_is_not_for_does_not_pass_with_it_and_still_goes_back(fleet, tmp_path):
-    n1, n2 = fleet.add("--tag", "r=1"), fleet.add()
-
-    def put(text, more, status=0):
-        (tmp_path / "conf").write_text(text)
-        return run(n1, f"file put {tmp_path}/conf --as web/conf {more}", status)
-
-    put("1", "--wait 2")
-    for one in (n1, n2):
-        fleet.sync(one, kind="file")
-    fleet.settle()
-    assert "done: 1 member has applied it\nits changes are not for these (--where): n2\n" in put("2", "--where r=1 --wait applied")
-    assert (seen(n1), seen(n2)) == ("12", "1")
-    put("bad", "")
-    run(n1, "rollout skip web n1")
-    n1.ask("rollout", "resume", "web", check=False)  # in case n1 was quicker
-    wait_until("n2 has gone back", lambda: seen(n2).endswith("bad1"))
 
 
 def test_the_copy_of_the_last_good_version_is_no_way_around_signatures(fleet, tmp_path):
@@ -366,19 +303,6 @@ def test_ephemeral_members_that_left_while_the_other_participants_were_off_block
     wait_until("it is applied", lambda: all(has(agent) == "3" for agent in rack), 90)
 
 
-def test_a_member_that_gets_the_tag_of_a_file_tries_it_and_can_halt_it(fleet, tmp_path):
-    n1, n2 = fleet.add("--tag", "r=1"), fleet.add()
-    (tmp_path / "conf").write_text("1")
-    run(n1, f"file put {tmp_path}/conf --as web/conf --wait 2")
-    fleet.sync(n1, kind="file", then="true")
-    fleet.sync(n2, kind="file")
-    fleet.settle()
-    (tmp_path / "conf").write_text("bad")
-    run(n1, f"file put {tmp_path}/conf --as web/conf --where r=1 --wait applied")
-    n2.put_tags({"r": "1"})
-    wait_until("it has gone back", lambda: seen(n2) == "1bad1" and rollout(n1)["state"] == "halted", 60)
-
-
 def test_a_shutdown_in_the_middle_of_a_trial_neither_halts_nor_blocks(fleet):
     first, second, third = fleet.in_order(3, soak="5s", stages="1")
     run(second, "kv put web/conf 3")
@@ -409,22 +333,6 @@ def test_a_sync_goes_back_without_its_agent_and_without_room_on_its_disk(fleet):
     wait_until("it tries nothing that it cannot save", lambda: rollout(one).get("cause") == "member_stuck", 60)
     assert one.info()["node"]["rollouts"]["blocked_member_stuck"] == 1
     assert "2" not in seen(one)
-
-
-def test_a_boot_script_gets_the_last_good_version_and_lists_hide_the_records(fleet):
-    (one,) = fleet.in_order(1)
-    run(one, "kv put web/conf bad --wait applied", 1)
-    one.sync.kill()
-    one.kill()
-    one.start()
-    run(one, f"kv sync {one.home}/boot --prefix web/ --once --last-good")
-    assert (one.home / "boot/conf").read_text() == "2"
-    run(one, "kv put web/sub/conf untried")
-    for prefix in ("wbe/", "web/sub/"):
-        assert "no good version" in run(one, f"kv sync {one.home}/boot --prefix {prefix} --once --last-good", 1)
-    assert "_rollouts" not in run(one, "kv list") + run(one, "kv history")
-    assert "_rollouts/web///last" in run(one, "kv list _rollouts/")
-    assert [entry["key"] for entry in one.api("GET", "/v1/kv?hide_rollouts=true&most=1")["entries"]] == ["web/conf"]
 
 
 def test_the_command_fails_if_one_of_its_prefixes_is_halted_and_replaced(fleet, tmp_path):
@@ -527,24 +435,6 @@ def test_the_command_of_a_killed_sync_does_not_finish_later(fleet):
     wait_until("its child is killed", has_ended)
 
 
-def test_a_rollback_without_members_never_returns_to_the_halted_file(fleet, tmp_path):
-    operator, server = fleet.add(), fleet.add()
-    for text, wait, status in (("1", "2", 0), ("bad", "applied", 1)):
-        (tmp_path / "conf").write_text(text)
-        run(operator, f"file put {tmp_path}/conf --as web/conf --wait {wait}", status)
-        if not status:
-            fleet.sync(server, kind="file")
-            wait_until("it is the first version", lambda: rollout(operator)["state"] == "done")
-    server.sync.terminate()
-    server.sync.wait()
-    run(server, "leave")
-    wait_until("the server has left", lambda: operator.status_of(server.name) == "left")
-    run(operator, f"force-leave {server.name} --prune")
-    assert "blocked" in run(operator, "rollout resume web")
-    assert "do not repeat the command" in run(operator, "file rollback web/conf --wait applied --timeout 3s", 1)
-    assert "that has passed its rollout" in run(operator, "file rollback web/conf", 1)
-
-
 def test_a_member_keeps_the_version_if_its_agent_stops_right_after_the_command(fleet):
     agents = fleet.in_order(3)
     run(agents[0], "kv put web/conf 3 --wait applied")
@@ -570,19 +460,3 @@ def test_a_first_version_is_watched_and_a_machine_with_earlier_files_goes_back(f
     wait_until("it is halted", lambda: rollout(earlier)["state"] == "halted")
     wait_until("one has gone back", lambda: (has(empty), has(earlier)) == ("first", "earlier"))
     assert "it is the first version" in run(empty, "rollout status web/ --wait", 1)
-
-
-def test_files_that_a_boot_script_has_fetched_are_checked_too(fleet):
-    one, other = fleet.add(), fleet.add()
-    run(other, "kv put web/conf earlier")
-    run(other, f"kv sync {other.home}/web --prefix web/ --once")
-    run(other, "kv put web/conf bad --wait 2")
-    run(one, f"kv sync {one.home}/web --prefix web/ --once --last-good")
-    fleet.sync(one, "--check", FAILS_IF_BAD, then="true", soak="5s")
-    wait_until("it is checked", (one.home / "seen").exists)
-    assert "exited with status 1" in run(one, "rollout status web/ --wait", 1)
-    assert not rollout(one)["good"]
-    assert "keeps its files" in run(other, f"kv sync {other.home}/web --prefix web/ --once --last-good")
-    wait_until("it is halted", lambda: rollout(other)["state"] == "halted", 60)
-    assert "keeps its files" in run(other, f"kv sync {other.home}/web --prefix web/ --once --last-good")
-    assert has(other) == "earlier"

@@ -1,0 +1,35 @@
+"""Boot scripts that fetch the last good version of a rollout, on real agents."""
+from support.cluster import wait_until
+from support.fleet import FAILS_IF_BAD, has, rollout, run
+
+
+def test_a_boot_script_gets_the_last_good_version_and_lists_hide_the_records(fleet):
+    (one,) = fleet.in_order(1)
+    run(one, "kv put web/conf bad --wait applied", 1)
+    one.sync.kill()
+    one.kill()
+    one.start()
+    run(one, f"kv sync {one.home}/boot --prefix web/ --once --last-good")
+    assert (one.home / "boot/conf").read_text() == "2"
+    run(one, "kv put web/sub/conf untried")
+    for prefix in ("wbe/", "web/sub/"):
+        assert "no good version" in run(one, f"kv sync {one.home}/boot --prefix {prefix} --once --last-good", 1)
+    assert "_rollouts" not in run(one, "kv list") + run(one, "kv history")
+    assert "_rollouts/web///last" in run(one, "kv list _rollouts/")
+    assert [entry["key"] for entry in one.api("GET", "/v1/kv?hide_rollouts=true&most=1")["entries"]] == ["web/conf"]
+
+
+def test_files_that_a_boot_script_has_fetched_are_checked_too(fleet):
+    one, other = fleet.add(), fleet.add()
+    run(other, "kv put web/conf earlier")
+    run(other, f"kv sync {other.home}/web --prefix web/ --once")
+    run(other, "kv put web/conf bad --wait 2")
+    run(one, f"kv sync {one.home}/web --prefix web/ --once --last-good")
+    fleet.sync(one, "--check", FAILS_IF_BAD, then="true", soak="5s")
+    wait_until("it is checked", (one.home / "seen").exists)
+    assert "exited with status 1" in run(one, "rollout status web/ --wait", 1)
+    assert not rollout(one)["good"]
+    assert "keeps its files" in run(other, f"kv sync {other.home}/web --prefix web/ --once --last-good")
+    wait_until("it is halted", lambda: rollout(other)["state"] == "halted", 60)
+    assert "keeps its files" in run(other, f"kv sync {other.home}/web --prefix web/ --once --last-good")
+    assert has(other) == "earlier"

@@ -1,0 +1,98 @@
+"""`file sync --stages` on real agents."""
+import hashlib
+
+from support.cluster import wait_until
+from support.fleet import has, rollout, run, seen
+
+
+def test_the_deletion_of_a_file_is_followed_like_any_version(fleet, tmp_path):
+    agents = n1, _ = fleet.add(), fleet.add()
+    (tmp_path / "file").write_text("1")
+    for name in ("conf", "extra"):
+        run(n1, f"file put {tmp_path}/file --as web/{name} --wait 2")
+    for one in agents:
+        fleet.sync(one, kind="file", then="cat $HEARSAY_DIR/conf")
+    fleet.settle()
+    assert "--wait" in run(n1, "file delete web/extra --wait all", 2)
+    assert "done: 2 members" in run(n1, "file delete web/extra --wait applied")
+    assert not any((one.home / "web/extra").exists() for one in agents)
+    run(n1, f"file put {tmp_path}/file --as web/extra --wait applied")
+    assert "halted in stage 1" in run(n1, "file delete web/conf --wait applied", 1)
+    assert [has(one) for one in agents] == ["1", "1"]
+
+
+def test_a_newcomer_gets_the_last_good_file_after_several_bad_ones(fleet, tmp_path):
+    agents = [fleet.add() for _ in range(2)]
+
+    def put(text, wait, status=0):
+        (tmp_path / "conf").write_text(text)
+        return run(agents[0], f"file put {tmp_path}/conf --as web/conf --wait {wait}", status)
+
+    put("1", 2)
+    for one in agents:
+        fleet.sync(one, kind="file")
+    fleet.settle()
+    put(good := "x" * 3_000_000, "applied")
+    for text in ("bad1", "bad2", "bad3"):
+        assert "2 members have the version before" in put(text, "applied", 1)
+    fleet.sync(new := fleet.add(), kind="file")
+    wait_until("the newcomer has it", lambda: seen(new) == good, 60)
+    assert sorted("bad" in seen(one) for one in agents) == [False, True]
+    assert "done: 3 members" in run(new, "file rollback web/conf --wait applied")
+    assert rollout(new)["history"][0]["state"] == "halted", "the last good version needs no stages"
+    put("4", "applied")
+    run(agents[0], "file rollback web/conf --wait applied")
+    assert has(new) == good
+    run(new, f"file rollback web/conf --to {hashlib.sha256(b'4').hexdigest()[:8].upper()} --wait applied")
+    assert has(new) == "4"
+    assert "knows no version" in run(new, "file rollback web/conf --to 0000", 1)
+
+
+def test_a_member_that_a_file_is_not_for_does_not_pass_with_it_and_still_goes_back(fleet, tmp_path):
+    n1, n2 = fleet.add("--tag", "r=1"), fleet.add()
+
+    def put(text, more, status=0):
+        (tmp_path / "conf").write_text(text)
+        return run(n1, f"file put {tmp_path}/conf --as web/conf {more}", status)
+
+    put("1", "--wait 2")
+    for one in (n1, n2):
+        fleet.sync(one, kind="file")
+    fleet.settle()
+    assert "done: 1 member has applied it\nits changes are not for these (--where): n2\n" in put("2", "--where r=1 --wait applied")
+    assert (seen(n1), seen(n2)) == ("12", "1")
+    put("bad", "")
+    run(n1, "rollout skip web n1")
+    n1.ask("rollout", "resume", "web", check=False)  # in case n1 was quicker
+    wait_until("n2 has gone back", lambda: seen(n2).endswith("bad1"))
+
+
+def test_a_member_that_gets_the_tag_of_a_file_tries_it_and_can_halt_it(fleet, tmp_path):
+    n1, n2 = fleet.add("--tag", "r=1"), fleet.add()
+    (tmp_path / "conf").write_text("1")
+    run(n1, f"file put {tmp_path}/conf --as web/conf --wait 2")
+    fleet.sync(n1, kind="file", then="true")
+    fleet.sync(n2, kind="file")
+    fleet.settle()
+    (tmp_path / "conf").write_text("bad")
+    run(n1, f"file put {tmp_path}/conf --as web/conf --where r=1 --wait applied")
+    n2.put_tags({"r": "1"})
+    wait_until("it has gone back", lambda: seen(n2) == "1bad1" and rollout(n1)["state"] == "halted", 60)
+
+
+def test_a_rollback_without_members_never_returns_to_the_halted_file(fleet, tmp_path):
+    operator, server = fleet.add(), fleet.add()
+    for text, wait, status in (("1", "2", 0), ("bad", "applied", 1)):
+        (tmp_path / "conf").write_text(text)
+        run(operator, f"file put {tmp_path}/conf --as web/conf --wait {wait}", status)
+        if not status:
+            fleet.sync(server, kind="file")
+            wait_until("it is the first version", lambda: rollout(operator)["state"] == "done")
+    server.sync.terminate()
+    server.sync.wait()
+    run(server, "leave")
+    wait_until("the server has left", lambda: operator.status_of(server.name) == "left")
+    run(operator, f"force-leave {server.name} --prune")
+    assert "blocked" in run(operator, "rollout resume web")
+    assert "do not repeat the command" in run(operator, "file rollback web/conf --wait applied --timeout 3s", 1)
+    assert "that has passed its rollout" in run(operator, "file rollback web/conf", 1)
