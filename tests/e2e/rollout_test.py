@@ -163,6 +163,23 @@ def test_a_rack_that_is_cut_off_reports_no_success_and_the_halt_outlasts_the_par
     wait_until("all have it", lambda: [has(one) for one in agents] == ["3"] * 5, 120)
 
 
+@pytest.mark.parametrize("write, revert", [("put web/extra x", "delete web/extra"), ("delete web/extra", "put web/extra x")])
+def test_resume_all_does_not_outlast_its_write(fleet, write, revert):
+    agents = [fleet.add() for _ in range(3)]
+    run(agents[0], "kv put web/conf 1 --wait 3")
+    run(agents[0], "kv put web/extra x --wait 3")
+    run(agents[0], f"kv {revert} --wait 3")
+    for one in agents:
+        fleet.sync(one, soak="60s")
+    wait_until("the first version is done", lambda: rollout(agents[0])["state"] == "done" and len(names_up(agents[0])) == 3)
+    run(agents[0], f"kv {write}")
+    wait_until("it has stages", lambda: rollout(agents[0])["stages"] == 3)
+    assert "stage 1 of 1" in run(agents[0], "rollout resume web --all")
+    run(agents[0], f"kv {revert} --wait 3")
+    run(agents[0], f"kv {write} --wait 3")
+    assert [rollout(one)["stages"] for one in agents] == [3, 3, 3]
+
+
 def test_the_copy_of_the_last_good_version_is_no_way_around_signatures(fleet, tmp_path):
     subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", key := tmp_path / "key"], check=True)
 

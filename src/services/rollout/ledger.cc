@@ -146,6 +146,19 @@ void Ledger::read_run(Run& run) const {
   }
 }
 
+bool Ledger::was_written_since_orders(const Run& run) const {
+  const KvVersion ordered = read(ReadKv{key("orders/" + run.id)}).value_or(KvEntry{}).version;
+  const auto is_later = [&](const KvPasts::Past& past) {
+    return !past.values.empty() && past.values.front().version > ordered;
+  };
+  for (ListKvHistory question{ordered.written(), prefix_};;) {
+    const KvPasts page = read(question);
+    if (std::ranges::any_of(page.keys, is_later)) return true;
+    if (!page.after) return false;
+    question.after = *page.after;
+  }
+}
+
 // A version gets another run if news of a good version arrives late, for example after a partition. That is neither
 // an order nor a new version, so its halt stands.
 std::optional<End> Ledger::halt_of_other_run(const Run& run, const KvVersion& written) const {
@@ -189,6 +202,8 @@ void Ledger::read_records(Facts& facts, const KvVersion& written) const {
   for (Run* run : {&facts.good, &facts.present}) {
     run->plan = record<Plan>("plan/" + run->id);
     read_run(*run);
+    // The same values get the same run again, but `resume --all` was meant for one urgent write.
+    if (run->orders.is_at_once && was_written_since_orders(*run)) run->orders.is_at_once = false;
     if (!run->halt && run->version == facts.present.version) run->halt = halt_of_other_run(*run, written);
   }
   if (!facts.present.halt && !facts.is_present_good()) facts.present.halt = record<End>(kRestoringRecord);

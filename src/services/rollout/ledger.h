@@ -57,6 +57,8 @@ class Ledger {
   std::vector<KvEntry> plans() const;
   // Whether this prefix has records, or one above or below it.
   bool overlaps_any_rollout() const;
+  // Whether a value under the prefix was written or deleted after the orders of this run.
+  bool was_written_since_orders(const Run& run) const;
   std::set<std::string> trials_of_other_runs(const Run& run, const KvVersion& written) const;
   std::optional<End> halt_of_other_run(const Run& run, const KvVersion& written) const;
   KvChange plan_change(const Run& run, Plan plan) const;
