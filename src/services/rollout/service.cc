@@ -84,7 +84,7 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
     return refuse(context, id,
                   {Errc::wrong_state,
                    "this member takes part in " + step.prefix + " already, as " + base::in_quotes(session.holder()),
-                   "stop that, and wait 10 s"});
+                   "stop that, and wait 10 s; if it has died during a task, start it again under the same name"});
   if (is_new || (session.report().is_stopped && !step.is_stopping)) session.on_start(context.now.wall);
   if (is_new) tracker->on_report(context, self, session.report());
   tracker->refresh(context);

@@ -136,6 +136,7 @@ void Session::move(const Input& in, Event event) {
 RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts, const Verdicts& verdicts) {
   const Input in{now, step, facts, verdicts};
   take_result(step);
+  limit_task_time(in);
   const bool had_fallback = !report_.fallback.empty();
   report_.is_isolated = !facts.knows_fleet;
   report_.misses_members = report_.is_isolated ? facts.misses_members : misses_most_participants(facts, verdicts);
@@ -158,7 +159,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
     report_.passed.clear();
   }
   CHECK(!had_fallback || !report_.fallback.empty());  // or it would take the next version without a turn
-  task_ = choose_task(in);
+  if (const std::string before = std::exchange(task_, choose_task(in)).id; before != task_.id) task_given_at_ = now;
   CHECK(!task_.is_trial || is_trying(report_.phase));
   CHECK(!is_trying(report_.phase) || task_.version == report_.tried);
   write_note(in);
@@ -186,15 +187,32 @@ void Session::take_result(const StepRollout& step) {
   holder_ = step.holder;
   report_.stages = normal_stages(step.stages);
   report_.is_edited = report_.is_stopped = report_.has_ended = false;
-  if (!is_done(step)) {
-    // The program has forgotten a task that it had done, so it is another process.
-    if (report_.phase == Phase::soaking || report_.phase == Phase::passed) restart_trial(report_);
-    return;
-  }
+  notice_new_process(step);
+  if (!is_done(step)) return;
   report_.has = step.fault.empty() ? task_.version : "";
   maybe_keep_first_version(step);
   const bool goes_back = report_.phase == Phase::failed && !task_.is_trial && report_.can_go_back();
   if (goes_back && !step.fault.empty()) note_failed_rollback(report_, step.fault);
+}
+
+// A program that has forgotten a task that it had done is another process.
+void Session::notice_new_process(const StepRollout& step) {
+  const bool has_forgotten_all = std::exchange(has_done_a_task_, !step.done.empty()) && step.done.empty();
+  if (is_done(step)) return;
+  // A sync says that it ends, so it has crashed. A program for release 0.4 cannot say that, and may have been
+  // restarted on purpose, but hardly in the middle of a task.
+  const bool is_at_risk =
+      report_.phase == Phase::applying || (report_.phase == Phase::soaking && step.keeps_fallback);
+  if (has_forgotten_all && is_at_risk && !report_.is_new && !step.is_stopping)
+    fail_trial(report_, "its sync was killed or has crashed while it tried the version");
+  if (report_.phase == Phase::soaking || report_.phase == Phase::passed) restart_trial(report_);
+}
+
+// Steps alone are no progress. A program that the version kills takes one after each start.
+void Session::limit_task_time(const Input& in) {
+  if (report_.phase == Phase::applying && task_.is_trial && !is_done(in.step) &&
+      in.now - task_given_at_ >= in.step.task_max)
+    fail_trial(report_, "its sync has not applied the version within " + base::duration_text(in.step.task_max));
 }
 
 // The first version becomes the fallback if the member had no files before, or identical ones.

@@ -63,6 +63,8 @@ class Session {
 
   void judge_crash(const Input& in);
   void take_result(const StepRollout& step);
+  void notice_new_process(const StepRollout& step);
+  void limit_task_time(const Input& in);
   void maybe_keep_first_version(const StepRollout& step);
   void watch(const Input& in);
   void watch_health(const Input& in);
@@ -86,6 +88,8 @@ class Session {
   std::string next_;  // see RolloutTask::next
   Time deadline_ = kNever;
   Time task_deadline_ = kNever;             // heartbeats do not move it
+  Time task_given_at_{};                    // the first time
+  bool has_done_a_task_ = false;            // the process that took the last step
   Time since_{};                            // of the phase
   Time heard_at_{};                         // without a turn, a version is applied no earlier
   bool has_crashed_after_passing_ = false;  // and it is not yet known whether that counts

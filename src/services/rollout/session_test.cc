@@ -167,6 +167,53 @@ TEST_F(RolloutSession, a_version_that_kills_the_sync_again_and_again_fails) {
   EXPECT_EQ(own().phase, Phase::failed);
 }
 
+TEST_F(RolloutSession, a_sync_that_is_killed_once_during_its_trial_fails_it) {
+  for (const Phase phase : {Phase::applying, Phase::soaking}) {
+    ++facts.present.orders.attempt;
+    for (int seconds = 0; seconds < 10 && own().phase != phase; ++seconds) run(1);
+    ASSERT_EQ(own().phase, phase);
+    restart_sync();
+    EXPECT_EQ(run(2), "old") << name_of(phase);
+    EXPECT_EQ(own().phase, Phase::failed);
+  }
+}
+
+// Programs have no Follower, which would count their starts.
+class RolloutProgram : public RolloutSession {
+ protected:
+  RolloutTask take_step() {
+    if (!session) session = std::make_unique<Session>("a", step);
+    const RolloutTask task = session->step(now += 1s, step, facts, judge(facts));
+    step.memory = task.memory;
+    own() = session->report();
+    confirm("bcde");
+    return task;
+  }
+  bool await_trial() {
+    for (int seconds = 0; seconds < 10; ++seconds) {
+      if (take_step().is_trial) return true;
+    }
+    return false;
+  }
+  StepRollout step{.prefix = "web/", .stages = "1,50%", .memory = machine.memory, .task_max = 20s};
+};
+
+TEST_F(RolloutProgram, a_crash_during_a_task_is_a_failure) {
+  step.done = "old";
+  ASSERT_TRUE(await_trial());
+  EXPECT_TRUE(take_step().is_trial) << "it may ask again before it begins";
+  step.done.clear();
+  EXPECT_EQ(take_step().version, "old");
+  EXPECT_EQ(own().phase, Phase::failed);
+}
+
+TEST_F(RolloutProgram, further_steps_do_not_extend_the_time_for_a_task) {
+  ASSERT_TRUE(await_trial());
+  for (int seconds = 1; seconds < 20; ++seconds) ASSERT_TRUE(take_step().is_trial);
+  EXPECT_EQ(take_step().version, "old");
+  EXPECT_EQ(own().note, "its sync has not applied the version within 20s");
+}
+
 TEST_F(RolloutSession, a_sync_goes_back_by_itself_if_the_version_has_killed_its_agent) {
   EXPECT_EQ(run(5), "new");
   EXPECT_EQ(run_without_agent(11), "old");
