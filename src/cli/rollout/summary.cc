@@ -71,7 +71,8 @@ std::vector<std::string> members_awaited(const api::Rollout& rollout) {
     const bool is_down = is_in_state(member, MemberState::down);
     const bool has_turn = member.stage != 0 && member.stage <= rollout.now.stage;
     if (rollout.cause == name_of(Rollout::Cause::too_few_members)) return is_down;
-    if (rollout.cause == name_of(Rollout::Cause::member_stuck)) return has_turn && !member.note.empty();
+    if (rollout.cause == name_of(Rollout::Cause::member_stuck))
+      return (has_turn && !member.note.empty()) || has_failed(member);
     if (rollout.cause == name_of(Rollout::Cause::member_silent)) return is_down && member.stage != 0;
     if (is_after_stages(rollout)) return has_failed(member);
     return is_down && has_turn && !is_failure_reported && !is_in_state(rollout, Rollout::State::running);

@@ -49,11 +49,15 @@ Follower::Follower(Machine& machine, StepRollout first) : machine_(machine), ste
 
 StepRollout Follower::next_step() {
   Machine::Readiness readiness;
-  if (!task_.next.empty()) readiness = machine_.prepare(task_.next, task_.good);
+  // The next version comes first, because it may replace one that cannot be had.
+  const bool reports_task = task_.next.empty() && !begin_error_.empty();
+  step_.prepared = reports_task ? task_.version : task_.next;
+  if (!step_.prepared->empty()) readiness = machine_.prepare(*step_.prepared, task_.good);
+  if (reports_task && readiness.waits_for.empty())
+    readiness = {.waits_for = begin_error_, .is_stuck = is_begin_overdue_};
   // After a crash, it would not know that it has to go back.
   if (!save_error_.empty())
     readiness = {.waits_for = save_error_, .is_stuck = true, .is_excluded = readiness.is_excluded};
-  step_.prepared = task_.next;
   step_.not_ready = readiness.waits_for;
   step_.is_stuck = readiness.is_stuck;
   step_.is_excluded = readiness.is_excluded;
@@ -80,12 +84,14 @@ void Follower::maybe_keep(const RolloutTask& task) {
   const bool is_settled = !may_be_taken_back(task) && !task.id.empty() && held_ == task.version;
   if (held_.empty() || !(is_settled || held_ == task.fallback)) return;
   if (kept_ != held_ || !machine_.has_fallback()) machine_.keep_as_fallback();
-  kept_ = held_;
+  kept_ = own_copy_ = held_;
   on_trial_.clear();
 }
 
 Result<bool> Follower::on_task(Time now, const RolloutTask& task) {
   silent_since_ = kNever;
+  if (task.id != task_.id || task.id == step_.done) failing_to_begin_since_ = kNever;
+  begin_error_.clear();
   task_ = task;
   maybe_keep(task);
   log_new_failure(task.memory);
@@ -94,7 +100,7 @@ Result<bool> Follower::on_task(Time now, const RolloutTask& task) {
   if (task.id.empty() || maybe_ask_for_turn(task)) return false;
   if (task.id != step_.done) return perform(now, task);
   if (task.is_trial) return false;
-  if (task.is_own_copy) {
+  if (task.is_own_copy || task.id == own_copy_task_) {
     if (!step_.fault.empty() && now >= retry_at_) return_to_own_copy(now, task);
     return false;
   }
@@ -131,8 +137,16 @@ Result<bool> Follower::perform(Time now, const RolloutTask& task) {
     return true;
   }
   retry_at_ = later(now, kBootRetryPause);
+  own_copy_task_.clear();
+  const bool is_restored = std::exchange(restored_, {}) == task.version && !task.is_trial;
   const auto applied = machine_.apply(task.version, task.is_trial);
-  if (!applied) return Failure(applied.error());
+  // Templates are rendered again, which needs room and the cluster's services. Going back must need neither.
+  if (is_restored && (!applied || (*applied == Machine::Applied::unchanged && !machine_.error().empty()))) {
+    own_copy_task_ = task.id;
+    return_to_own_copy(now, task);
+    return true;
+  }
+  if (!applied) return fail_to_begin(now, applied.error());
   if (may_be_taken_back(task)) on_trial_ = task.version;
   held_.clear();
   kept_.clear();
@@ -144,6 +158,14 @@ Result<bool> Follower::perform(Time now, const RolloutTask& task) {
   if (is_finished && step_.fault.empty()) held_ = task.version;
   maybe_keep(task);
   return true;
+}
+
+// Its agent would otherwise only see a member that is busy for ever.
+Result<bool> Follower::fail_to_begin(Time now, const Error& error) {
+  begin_error_ = error.cause;
+  failing_to_begin_since_ = std::min(failing_to_begin_since_, now);
+  is_begin_overdue_ = now - failing_to_begin_since_ >= kStepMax;
+  return Failure(error);
 }
 
 void Follower::return_to_own_copy(Time now, const RolloutTask& task) {
@@ -158,6 +180,7 @@ void Follower::leave_trial() {
   if (on_trial_.empty() || !machine_.has_fallback()) return;
   machine_.log("going back to the files from before version " + on_trial_);
   machine_.go_back();
+  restored_ = machine_.error().empty() ? own_copy_ : "";
   on_trial_.clear();
   held_.clear();
   step_.done.clear();

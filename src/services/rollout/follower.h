@@ -69,16 +69,23 @@ class Follower {
   void maybe_keep(const RolloutTask& task);
   bool maybe_ask_for_turn(const RolloutTask& task);
   Result<bool> perform(Time now, const RolloutTask& task);
+  Result<bool> fail_to_begin(Time now, const Error& error);
   void return_to_own_copy(Time now, const RolloutTask& task);
   void leave_trial();
 
   Machine& machine_;
   StepRollout step_;
   RolloutTask task_;
-  std::string save_error_;      // why the memory is not on the disk
-  std::string held_;            // the version that the machine has; empty: not known
-  std::string kept_;            // the version that this process has made the fallback
-  std::string on_trial_;        // a version that the machine may have in place of its fallback
+  std::string save_error_;     // why the memory is not on the disk
+  std::string held_;           // the version that the machine has; empty: not known
+  std::string kept_;           // the version that this process has made the fallback
+  std::string own_copy_;       // the same, but it stays while the machine has another one
+  std::string on_trial_;       // a version that the machine may have in place of its fallback
+  std::string restored_;       // a version that the machine has just gone back to
+  std::string own_copy_task_;  // a task that was done with that copy, because apply() failed
+  std::string begin_error_;    // why the present task could not begin
+  Time failing_to_begin_since_ = kNever;
+  bool is_begin_overdue_ = false;
   Time silent_since_ = kNever;  // the agent
   Time retry_at_{};
 };

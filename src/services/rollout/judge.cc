@@ -216,7 +216,7 @@ class Judge {
   void follow_late_members() {
     if (queue_.passed == queue_.order.size()) {
       out_.stages = 0;
-      return say(State::done, "");
+      return describe_end();
     }
     is_isolated() ? describe_isolation() : give_turns();
     out_.reason = "late members catch up; " + out_.reason;
@@ -317,6 +317,15 @@ class Judge {
     block(Cause::too_few_members,
           "since its start, this agent misses half of its cluster or more" + names +
               "; it may be cut off, so use `hearsay rollout skip` only for members that are gone");
+  }
+
+  // Otherwise writing the last good values would end the alert, and leave a broken machine behind.
+  void describe_end() {
+    for (const auto& [name, member] : facts_.members) {
+      if (facts_.is_present_good() && member.is_up() && !is_skipped(name) && cannot_take_good(member, facts_))
+        return block(Cause::member_stuck, name + " cannot take this version: " + member.report.note);
+    }
+    say(State::done, "");
   }
 
   void describe_missing_share() {

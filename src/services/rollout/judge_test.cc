@@ -279,6 +279,17 @@ TEST_F(RolloutJudge, a_version_is_not_the_first_while_a_member_from_before_a_res
   EXPECT_TRUE(is_present_first(facts)) << "it had begun as the first before the restart";
 }
 
+TEST_F(RolloutJudge, a_member_that_cannot_return_to_the_good_version_blocks_it_until_it_is_skipped) {
+  facts.present = {"old", "3"};
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::done);
+  facts.members.at("c").report.has = "";
+  facts.members.at("c").report.note = "no reload";
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::member_stuck);
+  EXPECT_EQ(verdict().rollout.reason, "c cannot take this version: no reload");
+  facts.good.orders.left_out = {"c"};
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::done);
+}
+
 TEST_F(RolloutJudge, nothing_is_done_unless_somebody_has_passed) {
   for (auto& [name, member] : facts.members) member.report.excluded = "new";
   facts.present.plan = revise_plan(facts);

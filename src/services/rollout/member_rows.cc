@@ -28,8 +28,8 @@ MemberState reported_state(const Facts& facts, const Participant& member, bool i
   const Report& report = member.report;
   if (!is_for_all || is_behind(report, facts)) return MemberState::waiting;
   if (report.has == facts.present.version) return MemberState::passed;
-  if (!report.has.empty() || report.phase != Phase::waiting) return MemberState::waiting;
-  return report.note.empty() ? MemberState::applying : MemberState::failed;
+  if (cannot_take_good(member, facts)) return MemberState::failed;
+  return report.has.empty() && report.phase == Phase::waiting ? MemberState::applying : MemberState::waiting;
 }
 
 std::string note_of(const Participant& member, const Run& run) {

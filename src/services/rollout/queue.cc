@@ -125,6 +125,13 @@ bool is_behind(const Report& report, const Facts& facts) {
   return report.fallback != good || report.is_unproven;
 }
 
+bool cannot_take_good(const Participant& member, const Facts& facts) {
+  const Report& report = member.report;
+  if (!report.has.empty() || report.note.empty()) return false;
+  if (report.is_held_up) return report.is_stuck && (report.is_new || !is_behind(report, facts));
+  return report.phase == Phase::waiting && !is_behind(report, facts);
+}
+
 Queue late_queue(const Facts& facts) {
   const Run& run = facts.good;
   const std::string trial = run.trial();

@@ -48,6 +48,8 @@ bool have_share(const std::vector<std::string>& names, const Facts& facts);
 
 // Whether this member must pass with the last good version before it may call that its fallback.
 bool is_behind(const Report& report, const Facts& facts);
+// Whether this member needs no turn for the last good version, but cannot get it, or its commands fail with it.
+bool cannot_take_good(const Participant& member, const Facts& facts);
 // Whether a member outside the plan counts towards the share of a version of this age.
 bool is_counted(const Participant& member, Duration version_age);
 // Whether this member has reported, and must still count after a restart, here or on a node that asks.

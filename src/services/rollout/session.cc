@@ -431,8 +431,9 @@ RolloutTask Session::fallback_task(const Input& in) const {
 
 void Session::write_note(const Input& in) {
   const StepRollout& step = in.step;
-  const bool is_held_up =
-      report_.phase == Phase::waiting && !step.not_ready.empty() && is_prepared_for(step, in.facts, next_);
+  const bool waits_for_turn = report_.phase == Phase::waiting && is_prepared_for(step, in.facts, next_);
+  const bool cannot_begin = !task_.id.empty() && !is_done(step) && step.prepared == task_.version;
+  const bool is_held_up = !step.not_ready.empty() && (waits_for_turn || cannot_begin);
   report_.is_held_up = is_held_up || in.facts.lacks_room;
   report_.is_stuck = (is_held_up && step.is_stuck) || in.facts.lacks_room;
   if (report_.phase == Phase::failed) return;

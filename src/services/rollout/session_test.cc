@@ -16,6 +16,7 @@ struct RecordingMachine final : Machine {
   void log(const std::string& /*line*/) override {}
   Readiness prepare(const std::string& /*version*/, const std::string& /*good*/) override { return {}; }
   Result<Applied> apply(const std::string& version, bool /*is_trial*/) override {
+    if (version == unavailable) return fail(Errc::not_found, "a service is missing");
     ++applied[version];
     present = version;
     return Applied::changed;
@@ -30,6 +31,7 @@ struct RecordingMachine final : Machine {
   std::string fallback;
   std::string memory;
   std::string failure;
+  std::string unavailable;  // a version that cannot be made
   std::map<std::string, int> applied;
   bool is_full = false;
 };
@@ -57,7 +59,8 @@ class RolloutSession : public RolloutFleet {
       step.unhealthy = unhealthy;
       step.health_age = now - std::min(now, checked_at);
       if (!session) session = std::make_unique<Session>("a", step);
-      EXPECT_TRUE(sync->on_task(now, session->step(now, step, facts, judge(facts))));
+      const auto has_worked = sync->on_task(now, session->step(now, step, facts, judge(facts)));
+      EXPECT_TRUE(has_worked || !machine.unavailable.empty());
       own() = session->report();
       confirm("bcde");
     }
@@ -176,6 +179,41 @@ TEST_F(RolloutSession, a_sync_that_is_killed_once_during_its_trial_fails_it) {
     EXPECT_EQ(run(2), "old") << name_of(phase);
     EXPECT_EQ(own().phase, Phase::failed);
   }
+}
+
+TEST_F(RolloutSession, a_member_is_back_with_its_own_copy_if_the_good_version_cannot_be_made_again) {
+  EXPECT_EQ(run(5), "new");
+  machine.unavailable = "old";
+  unhealthy = "web is critical";
+  EXPECT_EQ(run(5), "old");
+  EXPECT_EQ(own().has, "old");
+}
+
+TEST_F(RolloutSession, a_new_machine_that_cannot_get_the_good_version_blocks_the_rollout) {
+  facts.present = {"old", "3"};
+  machine = {};
+  machine.present.clear();
+  machine.unavailable = "old";
+  reboot();
+  run(5);
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::done);
+  run(10);
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::member_stuck);
+  EXPECT_EQ(verdict().rollout.reason, "a cannot take this version: a service is missing");
+  machine.unavailable.clear();
+  EXPECT_EQ(run(2), "old");
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::done);
+}
+
+TEST_F(RolloutSession, a_new_version_reaches_a_machine_that_cannot_get_the_good_one) {
+  machine = {};
+  machine.present.clear();
+  machine.unavailable = "old";
+  const auto present = std::exchange(facts.present, {"old", "3"});
+  reboot();
+  run(15);
+  facts.present = present;
+  EXPECT_EQ(run(5), "new");
 }
 
 // Programs have no Follower, which would count their starts.
