@@ -1,4 +1,6 @@
 """Boot scripts that fetch the last good version of a rollout, on real agents."""
+import signal
+
 from support.cluster import wait_until
 from support.fleet import FAILS_IF_BAD, has, rollout, run
 
@@ -17,6 +19,31 @@ def test_a_boot_script_gets_the_last_good_version_and_lists_hide_the_records(fle
     assert "_rollouts" not in run(one, "kv list") + run(one, "kv history")
     assert "_rollouts/web///last" in run(one, "kv list _rollouts/")
     assert [entry["key"] for entry in one.api("GET", "/v1/kv?hide_rollouts=true&most=1")["entries"]] == ["web/conf"]
+
+
+def test_a_boot_script_gives_a_late_member_no_version_out_of_turn(fleet):
+    first, late = fleet.in_order(2)
+    late.sync.terminate()
+    late.sync.wait()
+    late.end(signal.SIGTERM)
+    run(first, "kv put web/conf 3 --wait applied")
+    late.start()
+    run(late, "wait")
+    (late.home / "web/conf").unlink()
+    assert "keeps its files" in run(late, f"kv sync {late.home}/web --prefix web/ --once --last-good")
+    assert has(late) == "2"
+    fleet.sync(late)
+    wait_until("it has had its turn", lambda: has(late) == "3")
+
+
+def test_a_boot_script_goes_back_from_a_trial_without_the_agent(fleet):
+    (one,) = fleet.in_order(1, soak="8s")
+    run(one, "kv put web/conf 3")
+    wait_until("it tries it", lambda: has(one) == "3")
+    one.sync.kill()
+    one.kill()
+    assert "going back" in run(one, f"kv sync {one.home}/web --prefix web/ --once --last-good")
+    assert has(one) == "2"
 
 
 def test_files_that_a_boot_script_has_fetched_are_checked_too(fleet):

@@ -240,6 +240,34 @@ Result<Files> await_last_good(const ApiClient& client, const StagedSource& sourc
   return fail(Errc::wrong_state, "interrupted; the directory stays as it is");
 }
 
+// The files are in place, so a failure is only reported.
+void save_after_boot(DirSync& sync, const std::string& memory) {
+  if (const auto written = disk::replace_file(memory_path(sync), memory, "directory"); !written)
+    sync.print_message(describe(written.error()));
+}
+
+// A boot script runs at every start, also on members that are late, skipped or held back by a halt. None: the
+// directory has no files of a sync with --stages.
+std::optional<int> maybe_keep_staged_files(const ApiClient& client, const StagedSource& source, DirSync& sync) {
+  using services::rollout::BootCourse;
+  const auto saved = disk::read_file(memory_path(sync));
+  if (!saved || !sync.dir().has_fallback()) return std::nullopt;
+  const auto values = values_of_version(client, source, std::string(kLastGoodVersion));
+  const std::string good = values ? services::rollout::version_of({values->begin(), values->end()}) : "";
+  const BootCourse course = services::rollout::boot_course(*saved, source.prefix, good);
+  if (course == BootCourse::fetch) return std::nullopt;
+  if (course == BootCourse::keep) sync.dir().keep_as_fallback();
+  const bool goes_back = !sync.dir().is_at_fallback();
+  sync.print_message(goes_back
+                         ? "going back to the files from before the version that was being tried"
+                         : "the directory keeps its files; its sync with --stages takes new versions in its turn");
+  // This also restores names that somebody has deleted.
+  sync.go_back();
+  if (goes_back && sync.dir().is_at_fallback())
+    save_after_boot(sync, services::rollout::memory_after_going_back(*saved));
+  return sync.error().empty() ? kDone : kFailed;
+}
+
 }  // namespace
 
 int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& sync,
@@ -297,6 +325,7 @@ int fetch_last_good(const SyncOptions& options, const StagedSource& source, DirS
     return wrong_usage(terminal, source.command, *error);
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, source.command, client.error());
+  if (const auto status = maybe_keep_staged_files(*client, source, sync)) return *status;
   const auto values = await_last_good(*client, source, sync, interrupts);
   if (!interrupts.wait(0) && !sync.dir().present().empty() && is_first_version_unproven(*client, source)) {
     sync.print_message(
@@ -311,9 +340,7 @@ int fetch_last_good(const SyncOptions& options, const StagedSource& source, DirS
   const auto saved = disk::read_file(memory_path(sync));
   const std::string memory = services::rollout::memory_after_fetch(
       saved ? *saved : "", source.prefix, services::rollout::version_of({values->begin(), values->end()}));
-  if (saved && *saved == memory) return kDone;
-  if (const auto written = disk::replace_file(memory_path(sync), memory, "directory"); !written)
-    sync.print_message(describe(written.error()));
+  if (!saved || *saved != memory) save_after_boot(sync, memory);
   return kDone;
 }
 

@@ -17,6 +17,19 @@ bool may_be_taken_back(const RolloutTask& task) {
 
 }  // namespace
 
+BootCourse boot_course(const std::string& memory, const std::string& prefix, const std::string& good) {
+  const Report report = decode<Report>(memory);
+  if (report.prefix != prefix || report.stages.empty()) return BootCourse::fetch;
+  const bool has_passed_good = !good.empty() && report.has == good && report.passed == good;
+  return has_passed_good ? BootCourse::keep : BootCourse::go_back;
+}
+
+std::string memory_after_going_back(const std::string& memory) {
+  Report report = decode<Report>(memory);
+  report.has = report.fallback;
+  return encode(report);
+}
+
 std::string memory_after_fetch(const std::string& memory, const std::string& prefix, const std::string& version) {
   Report report = decode<Report>(memory);
   if (report.prefix != prefix) report = {.prefix = prefix, .format = kReportFormat};

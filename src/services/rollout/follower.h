@@ -44,6 +44,15 @@ class Machine {
   virtual void go_back() = 0;
 };
 
+// What a boot script that wants the last good version does with a machine that may have files.
+enum class BootCourse : std::uint8_t {
+  fetch,    // no sync with stages has run here, so there is nothing that a turn would protect
+  go_back,  // to its fallback, if it has left that; its sync takes any other version in its turn
+  keep,     // it has passed with the last good version, which is not yet its fallback
+};
+// `good`: the last good version; empty: it is not known.
+BootCourse boot_course(const std::string& memory, const std::string& prefix, const std::string& good);
+std::string memory_after_going_back(const std::string& memory);
 // The memory of a machine after a boot script has fetched the last good version.
 std::string memory_after_fetch(const std::string& memory, const std::string& prefix, const std::string& version);
 
