@@ -59,12 +59,25 @@ def test_a_member_that_a_file_is_not_for_does_not_pass_with_it_and_still_goes_ba
     for one in (n1, n2):
         fleet.sync(one, kind="file")
     fleet.settle()
-    assert "done: 1 member has applied it\nits changes are not for these (--where): n2\n" in put("2", "--where r=1 --wait applied")
+    assert "done: 1 member has applied it\nits changes are not for these (--tag): n2\n" in put("2", "--where r=1 --wait applied")
     assert (seen(n1), seen(n2)) == ("12", "1")
     put("bad", "")
     run(n1, "rollout skip web n1")
     n1.ask("rollout", "resume", "web", check=False)  # in case n1 was quicker
     wait_until("n2 has gone back", lambda: seen(n2).endswith("bad1"))
+
+
+def test_a_member_that_loses_a_file_by_its_tag_takes_part_in_the_stages(fleet, tmp_path):
+    n1, n2 = fleet.add("--tag", "r=1"), fleet.add()
+    (tmp_path / "file").write_text("1")
+    for name in ("conf", "bin"):
+        run(n1, f"file put {tmp_path}/file --as web/{name} --wait 2")
+    for one in (n1, n2):
+        fleet.sync(one, kind="file", then="test -e $HEARSAY_DIR/bin")
+    fleet.settle()
+    assert "2 members have the version before" in run(n1, f"file put {tmp_path}/file --as web/bin --tag r=1 --wait applied", 1)
+    run(n2, f"file sync {n2.home}/boot --prefix web/ --once --last-good")
+    assert (n2.home / "boot/bin").exists()
 
 
 def test_a_member_that_gets_the_tag_of_a_file_tries_it_and_can_halt_it(fleet, tmp_path):

@@ -132,16 +132,19 @@ Result<Files> held_files(const ApiClient& client, const std::string& prefix, con
   return files;
 }
 
-// Whether the files that differ between two versions are all for other members. Deletions count only if nothing
-// else has changed, because a stage must not pass without the new file.
-bool is_for_others(const Files& next, const Files& good, const Tags& tags) {
-  std::vector<Files::value_type> changed;
-  std::ranges::set_difference(next, good, std::back_inserter(changed));
-  if (changed.empty()) std::ranges::set_difference(good, next, std::back_inserter(changed));
-  return !changed.empty() && std::ranges::all_of(changed, [&](const auto& file) {
+Files own_announcements(Files announcements, const Tags& tags) {
+  std::erase_if(announcements, [&](const auto& file) {
     const auto record = services::files::decode_record(file.second);
     return record && !is_wanted(*record, tags);
   });
+  return announcements;
+}
+
+// Whether a version changes nothing on this member. Losing a file is a change that may break it, but it keeps its
+// files if none would be left.
+bool is_for_others(const Files& next, const Files& good, const Tags& tags) {
+  const Files own = own_announcements(next, tags);
+  return next != good && (own.empty() || own == own_announcements(good, tags));
 }
 
 Readiness readiness_for(const ApiClient& client, const std::string& prefix, const Files& next, const Files& good) {

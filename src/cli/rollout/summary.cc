@@ -48,7 +48,7 @@ std::string notes_of_members(const api::Rollout& rollout) {
   return text;
 }
 
-// A member that `--where` excludes has the version, too, but says nothing about whether its changes work.
+// A member that `--tag` excludes has the version, too, but says nothing about whether its changes work.
 std::string success_text(const api::Rollout& rollout) {
   const std::vector<std::string> excluded = members_with(rollout, [&](const api::RolloutMember& member) {
     return member.excluded && !is_left_out(member) && member.version == rollout.good;
@@ -58,7 +58,7 @@ std::string success_text(const api::Rollout& rollout) {
   };
   const std::size_t applied = members_with_good(rollout).size() - excluded.size();
   return "done: " + counted(applied, "member has", "members have") + " applied it\n" +
-         remark("its changes are not for these (--where)", excluded) +
+         remark("its changes are not for these (--tag)", excluded) +
          remark("these took it without a turn, and halt it if they fail during their soak",
                 members_with(rollout, is_soaking));
 }
@@ -121,7 +121,7 @@ std::string rollout_result(const api::Rollout& rollout) {
 
 std::string rollout_remarks(const api::Rollout& rollout) {
   const std::string prefix = printable(rollout.now.prefix);
-  // The table of `rollout status` has a note for those that `--where` excludes.
+  // The table of `rollout status` has a note for those that `--tag` excludes.
   const auto is_missing = [](const api::RolloutMember& member) {
     return is_left_out(member) && (!member.excluded || is_in_state(member, MemberState::down));
   };

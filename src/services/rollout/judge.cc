@@ -331,7 +331,7 @@ class Judge {
   void describe_missing_share() {
     if (queue_.counted.empty())
       return block(Cause::too_few_members,
-                   "no member is left that could try the version; they have gone, or its --where excludes them");
+                   "no member is left that could try the version; they have gone, or its --tag excludes them");
     const bool lacks_planned = have_share(queue_.counted, facts_);
     const std::vector<std::string>& names = lacks_planned ? queue_.planned : queue_.counted;
     const std::size_t needed = std::max((names.size() + 1) / 2, count_up(names, facts_) + 1);

@@ -290,6 +290,16 @@ TEST_F(RolloutJudge, a_member_that_cannot_return_to_the_good_version_blocks_it_u
   EXPECT_EQ(verdict().rollout.state, Rollout::State::done);
 }
 
+TEST_F(RolloutJudge, members_that_a_version_is_not_for_open_no_stage_for_late_ones) {
+  finish("a");
+  for (const char* name : {"b", "c"}) {
+    facts.members.at(name).report.excluded = "new";
+    facts.members.at(name).report.is_late = true;
+  }
+  set("bc", Phase::passed);
+  EXPECT_EQ(allowed(), "d");
+}
+
 TEST_F(RolloutJudge, nothing_is_done_unless_somebody_has_passed) {
   for (auto& [name, member] : facts.members) member.report.excluded = "new";
   facts.present.plan = revise_plan(facts);

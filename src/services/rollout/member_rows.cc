@@ -59,7 +59,7 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
   row.is_excluded = is_this(member.report.excluded);
   if (!is_for_all && row.is_excluded) {
     row.status = MemberState::skipped;
-    if (row.note.empty()) row.note = "the changes are for other members (--where)";
+    if (row.note.empty()) row.note = "the changes are for other members (--tag)";
   }
   row.state = name_of(row.status);
   return row;

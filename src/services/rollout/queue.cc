@@ -28,6 +28,20 @@ void count_former_participants(Queue& queue, const Facts& facts, const Run& run)
   queue.counted.assign(counted.begin(), counted.end());
 }
 
+// Members that the version is not for pass without a soak, which must not open a stage for the others. So they
+// catch up only while no other late member is waiting.
+void postpone_excluded_members(Queue& queue, const Facts& facts) {
+  const std::string trial = facts.good.trial();
+  const auto is_excluded = [&](const std::string& name) {
+    return facts.member(name).report.excluded == facts.good.version;
+  };
+  const bool is_other_waiting = std::ranges::any_of(queue.order, [&](const std::string& name) {
+    const Participant& member = facts.member(name);
+    return !is_excluded(name) && !member.report.is_held_up && member.phase_in(trial) != Phase::passed;
+  });
+  if (is_other_waiting) std::erase_if(queue.order, is_excluded);
+}
+
 // Sorts the queue, and fills in its numbers.
 void arrange(Queue& queue, const Facts& facts, const Run& run, const std::string& stages) {
   const std::string trial = run.trial();
@@ -146,6 +160,7 @@ Queue late_queue(const Facts& facts) {
     if (is_behind(report, facts) || (report.is_late && member.phase_in(trial) == Phase::passed))
       queue.order.push_back(name);
   }
+  postpone_excluded_members(queue, facts);
   count_former_participants(queue, facts, run);
   if (run.plan && !queue.order.empty()) {
     std::set<std::string> in_plan = run.plan->absent;

@@ -240,7 +240,8 @@ void Session::watch(const Input& in) {
     return fail_trial(report_, "it lost all other members after it had applied the version");
   had_contact_ = !in.facts.is_cut_off;
   move(in, Event::applied);
-  const bool is_untouched = step.is_unchanged && report_.excluded == report_.tried;
+  // A member that has never passed with its files must still show that they work.
+  const bool is_untouched = step.is_unchanged && report_.excluded == report_.tried && !report_.is_unproven;
   is_untouched ? move(in, Event::soaked) : watch_health(in);
   if (report_.phase == Phase::passed) report_.passed = report_.tried;
 }
