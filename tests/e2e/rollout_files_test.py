@@ -80,6 +80,26 @@ def test_a_member_that_loses_a_file_by_its_tag_takes_part_in_the_stages(fleet, t
     assert (n2.home / "boot/bin").exists()
 
 
+def test_a_halted_file_does_not_displace_the_good_one_before_it(fleet, tmp_path):
+    one = fleet.add()
+
+    def put(text, more, status=0):
+        (tmp_path / "conf").write_text(text)
+        run(one, f"file put {tmp_path}/conf --as web/conf {more}", status)
+
+    def copies():
+        return [row.split()[-1] for row in run(one, "file history web/conf").splitlines()[1:]]
+
+    put("1", "--wait 1")
+    fleet.sync(one, kind="file")
+    fleet.settle()
+    put("bad", "--wait applied", 1)
+    put("3", "--wait applied")
+    wait_until("the halted one is removed", lambda: copies() == ["1", "0", "1"], 60)
+    run(one, "file rollback web/conf --wait applied")
+    assert has(one) == "1"
+
+
 def test_a_member_that_gets_the_tag_of_a_file_tries_it_and_can_halt_it(fleet, tmp_path):
     n1, n2 = fleet.add("--tag", "r=1"), fleet.add()
     (tmp_path / "conf").write_text("1")
@@ -91,6 +111,18 @@ def test_a_member_that_gets_the_tag_of_a_file_tries_it_and_can_halt_it(fleet, tm
     run(n1, f"file put {tmp_path}/conf --as web/conf --where r=1 --wait applied")
     n2.put_tags({"r": "1"})
     wait_until("it has gone back", lambda: seen(n2) == "1bad1" and rollout(n1)["state"] == "halted", 60)
+
+
+def test_the_last_member_with_the_last_good_file_says_so_when_it_leaves(fleet, tmp_path):
+    worker = fleet.add("--set", "ephemeral=true", "--tag", "r=1")
+    server = fleet.add()
+    (tmp_path / "conf").write_text("1")
+    run(worker, f"file put {tmp_path}/conf --as web/conf --tag r=1")
+    fleet.sync(worker, kind="file")
+    wait_until("the first version is done", lambda: rollout(server)["good"])
+    (tmp_path / "conf").write_text("bad")
+    run(server, f"file put {tmp_path}/conf --as web/conf --tag r=1 --wait applied", 1)
+    assert "the last good version of web/conf" in run(worker, "leave", 1)
 
 
 def test_a_rollback_without_members_never_returns_to_the_halted_file(fleet, tmp_path):

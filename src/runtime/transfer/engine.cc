@@ -144,7 +144,8 @@ void Engine::on_notice(const Notice& notice) {
 
 Engine::OnlyHere Engine::find_only_here(const Node& node, Now now) const {
   const auto read = [&](const std::any& question) { return node.read_any(question); };
-  if (files::read_announced(read).empty()) return {};
+  const std::vector<files::Announced> kept = files::read_kept(read);
+  if (kept.empty() && files::read_announced(read).empty()) return {};
   const files::View view = files::read_view(read, node.members(), now);
   const files::OwnProgress own = progress();
   OnlyHere found;
@@ -158,6 +159,22 @@ Engine::OnlyHere Engine::find_only_here(const Node& node, Now now) const {
       continue;
     names.push_back(file.name);
     found.is_wanted_now = found.is_wanted_now || !status.lacking.empty();
+  }
+  // New machines and rollbacks need the last good version of a rollout, also while a newer one is announced.
+  for (const files::Announced& file : kept) {
+    const files::Contents& contents = file.record.contents;
+    const files::Announced* present = view.find(file.name);
+    const bool is_here = own.contains(contents) && own.at(contents).state == FileInfo::State::held;
+    if (!is_here || (present != nullptr && present->record.contents == contents) ||
+        files::count_holders(view, contents, own) > 1)
+      continue;
+    const bool is_wanted_now = std::ranges::any_of(view.members, [&](const files::MemberFiles& other) {
+      return !other.member.is_self && other.is_up() && other.held &&
+             files::is_wanted(file.record, other.member.tags);
+    });
+    if (is_wanted_now || is_ephemeral(view.self().member.tags))
+      names.push_back("the last good version of " + file.name);
+    found.is_wanted_now = found.is_wanted_now || is_wanted_now;
   }
   if (names.empty()) return {};
   found.loss =

@@ -21,6 +21,16 @@ std::string first_field(const std::string& text) {
   return line.substr(line.find(' ') + 1);
 }
 
+// What the copy of the last good version of this prefix has had for one file, the latest first.
+std::vector<Record> read_copies(const Reader& read, const std::string& prefix, const std::string& rest) {
+  const std::string key = rollout::records_folder_of(prefix) + "good/" + rest;
+  std::vector<Record> records;
+  for (const KvUpdate& past : answer_in<ReadKvHistory>(read(ReadKvHistory{key}))) {
+    if (auto record = record_in_copy(past.value.value_or(""))) records.push_back(*std::move(record));
+  }
+  return records;
+}
+
 }  // namespace
 
 bool GoodVersions::contains(const Announced& version) const {
@@ -41,9 +51,7 @@ std::optional<GoodVersions> read_good_versions(const Reader& read, const std::st
     if (!values) continue;
     GoodVersions good{.first_rollout = last->version};
     if (values->contains(rest)) good.last = decode_record(values->at(rest));
-    for (const KvUpdate& past : answer_in<ReadKvHistory>(read(ReadKvHistory{records + "good/" + rest}))) {
-      if (auto record = record_in_copy(past.value.value_or(""))) good.earlier.push_back(*std::move(record));
-    }
+    good.earlier = read_copies(read, prefix, rest);
     for (const KvEntry& plan : answer_in<ListKv>(read(ListKv{.prefix = records + "plan/", .values = false})))
       good.first_rollout = std::min(good.first_rollout, plan.version);
     for (const KvUpdate& past : answer_in<ReadKvHistory>(read(ReadKvHistory{last->key})))
@@ -51,6 +59,16 @@ std::optional<GoodVersions> read_good_versions(const Reader& read, const std::st
     return good;
   }
   return std::nullopt;
+}
+
+std::vector<Contents> read_passed_contents(const Reader& read, const std::string& name) {
+  const std::string key = std::string(kFileKeyPrefix) + name;
+  std::vector<Contents> passed;
+  for (std::size_t slash = key.find('/'); slash != std::string::npos; slash = key.find('/', slash + 1)) {
+    for (const Record& record : read_copies(read, key.substr(0, slash + 1), key.substr(slash + 1)))
+      passed.push_back(record.contents);
+  }
+  return passed;
 }
 
 std::vector<Announced> read_kept(const Reader& read) {

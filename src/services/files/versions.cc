@@ -56,6 +56,11 @@ void add_earlier(const Reader& read, std::vector<Announced>& files, const std::v
     for (const Announced& past : read_versions(read, file.name)) {
       if (past.record.contents != file.record.contents) file.earlier.push_back(past.record.contents);
     }
+    if (file.earlier.size() < 2) continue;
+    // Members keep only one of them, and a rollback never returns to a version that was halted.
+    const std::vector<Contents> passed = read_passed_contents(read, file.name);
+    std::stable_partition(file.earlier.begin(), file.earlier.end(),
+                          [&](const Contents& contents) { return std::ranges::count(passed, contents) > 0; });
   }
 }
 

@@ -11,7 +11,8 @@ namespace hearsay::services::files {
 
 // The announcements of this name since it was last deleted, the present one first.
 std::vector<Announced> read_versions(const Reader& read, const std::string& name);
-// Fills in Announced::earlier. `known` is the last result, so that only the history of changed files is read.
+// Fills in Announced::earlier. Versions that have passed a rollout come before all others. `known` is the last
+// result, so that only the history of changed files is read.
 void add_earlier(const Reader& read, std::vector<Announced>& files, const std::vector<Announced>& known);
 
 // Errors: not_found.
