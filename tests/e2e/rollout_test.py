@@ -180,6 +180,17 @@ def test_resume_all_does_not_outlast_its_write(fleet, write, revert):
     assert [rollout(one)["stages"] for one in agents] == [3, 3, 3]
 
 
+def test_repeating_a_command_or_an_unset_prefix_does_not_hide_a_halt(fleet):
+    one = fleet.add()
+    run(one, "kv put web/conf 1")
+    run(one, "kv put web/sub/a 1")
+    fleet.sync(one, then="test -e $HEARSAY_DIR/sub/a")
+    fleet.settle()
+    for line in ("kv delete --prefix web/sub/ --wait applied", "kv delete --prefix web/sub/ --wait applied", "rollout status '' --wait"):
+        assert "the rollout of web/ is halted" in run(one, line, 1)
+    assert "no member applies wbe/" in run(one, "kv delete --prefix wbe/ --wait applied", 1)
+
+
 def test_the_copy_of_the_last_good_version_is_no_way_around_signatures(fleet, tmp_path):
     subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", key := tmp_path / "key"], check=True)
 
@@ -422,6 +433,7 @@ def test_options_that_make_no_sense_are_refused(fleet):
     for line, status, cause in [
             (f"{sync} --stages 50%,10%", 2, "not larger"), (f"{sync} --soak 1s", 2, "--stages"), (f"{sync} --stages 1 --once", 2, "--once"),
             (f"kv sync {one.home}/web --stages 1", 2, "needs a prefix"), (f"{sync} --stages 1 --healthy wbe", 1, 'no service "wbe"'),
+            ("kv put web/conf 1 --wait aplied", 2, "applied follows a rollout"), ("kv put web/conf 1 --wait applied --timeout 5", 2, "30m"),
             ("kv put web/conf 1 --wait applied", 1, "nothing was written"), ("rollout abort web", 1, "no member applies")]:
         assert cause in run(one, line, status)
     assert os.listdir(one.home / "web") == ["..lock"]

@@ -69,9 +69,7 @@ Result<api::UploadRequest> plan_of(const FilePutOptions& options, const std::str
   if (mode.size() != 3 || mode.find_first_not_of("01234567") != std::string::npos)
     return fail(Errc::invalid_argument, "\"" + mode + "\" is not a three-digit mode",
                 "write for example --mode 755; special bits do not travel");
-  if (const auto wanted = parse_holders(options.wait.value_or("all"));
-      !wanted && !is_wait_for_applied(options.wait))
-    return Failure(wanted.error());
+  if (auto error = validate_wait(options.wait)) return Failure(*std::move(error));
   return pairs_of(options.tags, "--tag role=web").map([&](const Tags& where) {
     return api::UploadRequest{.name = name, .where = where, .signed_ = !options.key_file.empty()};
   });
@@ -237,9 +235,7 @@ int run_file_rollback(const ApiClient& client, const FilePutOptions& options, Te
   const auto timeout = file_timeout(options.timeout);
   if (const auto error = timeout ? fault_of_file_name(name) : timeout.error())
     return wrong_usage(terminal, command, *error);
-  if (const auto wanted = parse_holders(options.wait.value_or("all"));
-      !wanted && !is_wait_for_applied(options.wait))
-    return wrong_usage(terminal, command, wanted.error());
+  if (const auto error = validate_wait(options.wait)) return wrong_usage(terminal, command, *error);
   const auto rollout = rollout_wait_for(client, name, options);
   if (!rollout) return report(terminal, command, rollout.error());
   const bool signs = !options.key_file.empty();

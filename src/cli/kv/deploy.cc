@@ -140,7 +140,7 @@ class Deployment {
       return failed({Errc::not_found, "no member applies " + options_.prefix + " in stages, so nothing was written",
                      "for a first version, or for syncs without stages, use --wait all"});
     }
-    if (!wait) return failed(wait.error());
+    if (!wait) return report_unfollowed(terminal_, kDeployCommand, wait.error());
     const auto written = send(write, kLong);
     if (!written) return failed(written.error());
     if (!options_.json) print_result(*written);
@@ -149,6 +149,8 @@ class Deployment {
   }
 
   int write_and_wait(api::KvWrite write) const {
+    if (const auto error = validate_wait(options_.waiting.wait))
+      return wrong_usage(terminal_, kDeployCommand, *error);
     const auto patience = put_waiting(write.waiting, options_.waiting);
     if (!patience) return wrong_usage(terminal_, kDeployCommand, patience.error());
     const auto written = send(write, *patience);

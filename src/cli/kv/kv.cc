@@ -159,7 +159,7 @@ int write_and_follow(const ApiClient& client, const std::string& command, KvOpti
   std::vector<std::string> keys;
   for (const api::KvChange& change : changes) keys.push_back(change.key);
   auto wait = RolloutWait::of_keys(client, keys, std::exchange(options.waiting, {}).timeout);
-  if (!wait) return report(terminal, command, wait.error());
+  if (!wait) return report_unfollowed(terminal, command, wait.error());
   const auto answer = send(client, options, changes);
   if (!answer) return report(terminal, command, answer.error());
   wait->is_still_written = [&](const std::string& prefix) {
@@ -170,6 +170,7 @@ int write_and_follow(const ApiClient& client, const std::string& command, KvOpti
 
 int write(const ApiClient& client, const std::string& command, const KvOptions& options, Changes changes,
           const std::string& done, Terminal& terminal) {
+  if (const auto error = validate_wait(options.waiting.wait)) return wrong_usage(terminal, command, *error);
   if (is_wait_for_applied(options.waiting.wait))
     return write_and_follow(client, command, options, changes, terminal);
   api::WaitFor ignored;
@@ -269,6 +270,24 @@ void declare_kv_delete(CLI::App& app, KvOptions& options) {
   app.add_flag("--dry-run", options.dry_run, "only say which keys would be deleted");
 }
 
+// Without keys it follows the present version, so that a repeated command ends as the first one has.
+int delete_and_follow(const ApiClient& client, const KvOptions& options, const std::vector<std::string>& keys,
+                      Terminal& terminal) {
+  if (keys.size() > kKvChangesMax)
+    return report(terminal, "kv delete",
+                  {Errc::too_large,
+                   "one version can delete " + std::to_string(kKvChangesMax) + " keys, and these are " +
+                       std::to_string(keys.size()) + "; nothing was deleted",
+                   "delete them in parts, with longer prefixes"});
+  Changes changes;
+  for (const std::string& key : keys) changes.push_back({.key = key, .delete_ = true});
+  if (!changes.empty()) return write_and_follow(client, "kv delete", options, changes, terminal);
+  terminal.err("note: no key begins with " + printable(*options.below) + "\n");
+  const auto wait = RolloutWait::of_keys(client, {*options.below}, options.waiting.timeout);
+  if (!wait) return report_unfollowed(terminal, "kv delete", wait.error());
+  return wait->follow(client, "kv delete", options.json, terminal);
+}
+
 // Uses as few writes as possible.
 int delete_below(const ApiClient& client, const KvOptions& options, Terminal& terminal) {
   if (options.below->empty()) {  // usually a shell variable that is not set
@@ -284,6 +303,8 @@ int delete_below(const ApiClient& client, const KvOptions& options, Terminal& te
       each_entry(client, *options.below, false, [&](const api::KvEntry& entry) { keys.push_back(entry.key); });
   if (!listed) return report(terminal, "kv delete", listed.error());
   warn_of_neighbours(*options.below, keys, terminal);
+  if (!options.dry_run && is_wait_for_applied(options.waiting.wait))
+    return delete_and_follow(client, options, keys, terminal);
   if (options.dry_run || keys.empty()) {
     if (options.json) return print_json(terminal, json::object{{"keys", api::to_json(keys)}});
     for (const auto& key : keys) terminal.out(printable(key) + "\n");
@@ -297,8 +318,6 @@ int delete_below(const ApiClient& client, const KvOptions& options, Terminal& te
     Changes changes;
     for (; next < keys.size() && changes.size() < most; ++next)
       changes.push_back({.key = keys[next], .delete_ = true});
-    if (changes.size() == keys.size() && is_wait_for_applied(options.waiting.wait))
-      return write_and_follow(client, "kv delete", options, changes, terminal);
     const std::size_t before = next - changes.size();
     auto answer = send(client, options, std::move(changes));
     if (!answer && answer.error().code == Errc::too_large && next - before > 1) {

@@ -11,6 +11,7 @@
 #include "cli/rollout/progress.h"
 #include "cli/rollout/summary.h"
 #include "console/interrupts.h"
+#include "hearsay/holders.h"
 
 namespace hearsay::cli {
 namespace {
@@ -216,6 +217,17 @@ Result<std::set<std::string>> staged_prefixes(const ApiClient& client, const std
 
 bool is_wait_for_applied(const std::optional<std::string>& wait) {
   return base::lower_case(wait.value_or("")) == "applied";
+}
+
+std::optional<Error> validate_wait(const std::optional<std::string>& wait) {
+  const auto wanted = parse_holders(wait.value_or("all"));
+  if (wanted || is_wait_for_applied(wait)) return std::nullopt;
+  return Error{wanted.error().code, wanted.error().cause, wanted.error().cure + "; applied follows a rollout"};
+}
+
+int report_unfollowed(Terminal& terminal, std::string_view command, const Error& error) {
+  return error.code == Errc::invalid_argument ? wrong_usage(terminal, command, error)
+                                              : report(terminal, command, error);
 }
 
 Result<RolloutWait> RolloutWait::of_keys(const ApiClient& client, const std::vector<std::string>& keys,

@@ -11,6 +11,10 @@
 namespace hearsay::cli {
 
 bool is_wait_for_applied(const std::optional<std::string>& wait);
+// For the commands whose --wait takes "applied" as well as a number of members.
+std::optional<Error> validate_wait(const std::optional<std::string>& wait);
+// Reports an error of RolloutWait::of_keys, and returns the exit status.
+int report_unfollowed(Terminal& terminal, std::string_view command, const Error& error);
 
 class RolloutWait {
  public:

@@ -105,7 +105,7 @@ int run_rollout(const std::string& verb, const ApiClient& client, const RolloutO
   if (!rollout) return report(terminal, command, rollout.error());
   const std::string prefix = rollout->now.prefix;
   auto wait = RolloutWait::of_keys(client, {prefix}, options.timeout);
-  if (!wait) return report(terminal, command, wait.error());
+  if (!wait) return report_unfollowed(terminal, command, wait.error());
   wait->prefixes = {prefix};
   if (verb != "status" && rollout->restored_in_part)
     return report(terminal, command,
@@ -135,9 +135,23 @@ std::string members_text(const api::Rollout& rollout) {
   return std::cmp_equal(up, rollout.members.size()) ? all : std::to_string(up) + " of " + all + " up";
 }
 
+// An empty prefix is usually a variable that is not set. The exit status must not hide a halt then.
+int follow_all(const ApiClient& client, const api::RolloutList& all, const RolloutOptions& options,
+               Terminal& terminal) {
+  terminal.err("note: the prefix is empty, so all rollouts are followed; is a variable not set?\n");
+  std::vector<std::string> prefixes;
+  for (const api::Rollout& rollout : all.rollouts) prefixes.push_back(rollout.now.prefix);
+  if (prefixes.empty())
+    return report(terminal, "rollout status", {Errc::not_found, "no member runs a sync with --stages", ""});
+  const auto wait = RolloutWait::of_keys(client, prefixes, options.timeout);
+  if (!wait) return report_unfollowed(terminal, "rollout status", wait.error());
+  return wait->follow(client, "rollout status", options.json, terminal);
+}
+
 int run_rollout_status(const ApiClient& client, const RolloutOptions& options, Terminal& terminal) {
   if (!options.prefix.empty()) return run_rollout("status", client, options, terminal);
   const auto all = client.call(api::kListRollouts);
+  if (all && options.wait) return follow_all(client, *all, options, terminal);
   if (!all || options.json) return error_or_json(terminal, "rollout status", all);
   Table table({"Prefix", "Members", "Version", "State"});
   for (const api::Rollout& rollout : all->rollouts)
