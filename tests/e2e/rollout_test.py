@@ -191,6 +191,16 @@ def test_repeating_a_command_or_an_unset_prefix_does_not_hide_a_halt(fleet):
     assert "no member applies wbe/" in run(one, "kv delete --prefix wbe/ --wait applied", 1)
 
 
+def test_a_command_does_not_wait_for_members_that_have_all_left(fleet):
+    (worker,) = fleet.in_order(1)
+    deployer = fleet.add()
+    wait_until("it knows the worker", lambda: names_up(deployer) == {"n1"})
+    worker.sync.terminate()
+    run(worker, "leave")
+    wait_until("it is not listed", lambda: deployer.json("rollout", "status")["rollouts"] == [])
+    assert "nothing was written" in run(deployer, "kv put web/conf 2 --wait applied", 1)
+
+
 def test_the_copy_of_the_last_good_version_is_no_way_around_signatures(fleet, tmp_path):
     subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", key := tmp_path / "key"], check=True)
 
@@ -361,6 +371,23 @@ def test_a_sync_goes_back_without_its_agent_and_without_room_on_its_disk(fleet):
     wait_until("it tries nothing that it cannot save", lambda: rollout(one).get("cause") == "member_stuck", 60)
     assert one.info()["node"]["rollouts"]["blocked_member_stuck"] == 1
     assert "2" not in seen(one)
+
+
+def test_an_unfinished_rollout_stays_in_sight_when_its_ephemeral_members_are_gone(fleet):
+    server, worker = fleet.add(), fleet.add("--set", "ephemeral=true")
+    run(server, "kv put web/conf 1 --wait 2")
+    fleet.sync(worker, soak="60s")
+    wait_until("the first version is done", lambda: rollout(server)["good"])
+    run(server, "kv put web/conf 2")
+    wait_until("it tries it", lambda: has(worker) == "2")
+    worker.sync.terminate()
+    worker.sync.wait()
+    worker.end(signal.SIGTERM)
+    wait_until("it is forgotten", lambda: len(server.json("members")["members"]) == 1)
+    server.end(signal.SIGTERM)
+    server.start()
+    wait_until("it is blocked", lambda: rollout(server)["cause"] == "too_few_members")
+    assert "aborted" in run(server, "rollout abort web")
 
 
 def test_the_command_fails_if_one_of_its_prefixes_is_halted_and_replaced(fleet, tmp_path):

@@ -61,10 +61,12 @@ std::set<std::string> departed_for_old_members(const Facts& facts, const Run& ru
 
 }  // namespace
 
-std::string prefix_of_halt(std::string_view key) {
+std::string prefix_of_run(std::string_view key) {
   if (!is_rollout_key(key)) return {};
   const std::size_t end = key.find("///");
-  if (end < kRolloutKeyPrefix.size() || !key.substr(end).starts_with("///halt/")) return {};
+  if (end < kRolloutKeyPrefix.size()) return {};
+  const std::string_view rest = key.substr(end);
+  if (!rest.starts_with("///plan/") && !rest.starts_with("///halt/") && !rest.starts_with("///end/")) return {};
   return std::string(key.substr(0, end + 1).substr(kRolloutKeyPrefix.size()));
 }
 
@@ -72,7 +74,17 @@ bool Ledger::has_key(std::string_view name) const {
   return name.starts_with(prefix_) || (is_rollout_key(name) && name.starts_with(key("")));
 }
 
-bool Ledger::has_halts() const { return !read(ListKv{.prefix = key("halt/"), .most = 1, .values = false}).empty(); }
+bool Ledger::has_keys_under(const std::string& folder) const {
+  return !read(ListKv{.prefix = folder, .most = 1, .values = false}).empty();
+}
+
+bool Ledger::has_open_run() const {
+  if (has_keys_under(key("halt/"))) return true;
+  const std::string folder = key("plan/");
+  const std::vector<KvEntry> all = read(ListKv{.prefix = folder, .values = false});
+  const auto latest = std::ranges::max_element(all, {}, &KvEntry::version);
+  return latest != all.end() && !read(ReadKv{key("end/" + latest->key.substr(folder.size()))});
+}
 
 template <class Record>
 std::optional<Record> Ledger::record(const std::string& rest) const {
@@ -113,13 +125,10 @@ Ledger::Values Ledger::good() const {
 }
 
 bool Ledger::overlaps_any_rollout() const {
-  const auto has_records = [this](const std::string& below) {
-    return !read(ListKv{.prefix = below, .most = 1, .values = false}).empty();
-  };
   for (std::size_t slash = prefix_.find('/'); slash != std::string::npos; slash = prefix_.find('/', slash + 1)) {
-    if (has_records(records_folder_of(prefix_.substr(0, slash + 1)))) return true;
+    if (has_keys_under(records_folder_of(prefix_.substr(0, slash + 1)))) return true;
   }
-  return has_records(std::string(kRolloutKeyPrefix) + prefix_);
+  return has_keys_under(std::string(kRolloutKeyPrefix) + prefix_);
 }
 
 ReadRolloutVersion::Answer Ledger::last_good() const {

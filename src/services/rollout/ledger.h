@@ -10,8 +10,8 @@ namespace hearsay::services::rollout {
 
 inline constexpr std::size_t kRunsKept = 20;
 
-// The prefix for which this key records a halt; empty: it is another key.
-std::string prefix_of_halt(std::string_view key);
+// The prefix for which this key records a plan, a halt or an end; empty: it is another key.
+std::string prefix_of_run(std::string_view key);
 
 class Ledger {
  public:
@@ -21,8 +21,8 @@ class Ledger {
 
   // Whether this is a value under the prefix, or one of its records.
   bool has_key(std::string_view name) const;
-  // Of any run in the history.
-  bool has_halts() const;
+  // Whether the history has a halt, or its latest plan has no end.
+  bool has_open_run() const;
 
   struct Values {
     std::map<std::string, std::string> all;  // by key without the prefix
@@ -52,6 +52,7 @@ class Ledger {
   }
   template <class Record>
   std::optional<Record> record(const std::string& rest) const;
+  bool has_keys_under(const std::string& folder) const;
   Values values_under(const std::string& prefix) const;
   // The latest first. Each key is that of its run.
   std::vector<KvEntry> plans() const;

@@ -38,14 +38,14 @@ Tracker* Rollouts::track(const std::string& prefix) {
   return &trackers_.try_emplace(key, *registry_, prefix, former_).first->second;
 }
 
-void Rollouts::track_halted_prefixes(const std::vector<std::string>& changed_keys) {
+void Rollouts::track_recorded_prefixes(const std::vector<std::string>& changed_keys) {
   for (const std::string& key : changed_keys) {
-    const std::string prefix = prefix_of_halt(key);
+    const std::string prefix = prefix_of_run(key);
     if (prefix.empty() || fault_of(StepRollout{prefix, "1"})) continue;
-    once_halted_.erase(prefix);
-    if (once_halted_.size() < kRolloutsMax && Ledger(*registry_, prefix).has_halts()) once_halted_.insert(prefix);
+    recorded_.erase(prefix);
+    if (recorded_.size() < kRolloutsMax && Ledger(*registry_, prefix).has_open_run()) recorded_.insert(prefix);
   }
-  for (const std::string& prefix : once_halted_) {
+  for (const std::string& prefix : recorded_) {
     const Ledger ledger(*registry_, prefix);
     if (std::ranges::any_of(changed_keys, [&](const std::string& key) { return ledger.has_key(key); }))
       track(prefix);
@@ -115,7 +115,7 @@ void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& li
   for (auto& [key, tracker] : trackers_) {
     if (!tracker.facts().prefix.starts_with(list.prefix)) continue;
     tracker.refresh(context);
-    if (tracker.is_deserted()) continue;
+    if (!tracker.is_listed()) continue;
     Rollout& rollout = all.emplace_back(tracker.as_told(with_member_rows(tracker.facts(), tracker.shown())));
     rollout.history = tracker.ledger.history(tracker.facts(), rollout);
     for (const MemberId member : context.members.order()) {
@@ -196,7 +196,7 @@ void Rollouts::on_identities_changed(Context& context) {
 }
 
 void Rollouts::on_kv_changed(Context& context, const std::vector<std::string>& keys) {
-  track_halted_prefixes(keys);
+  track_recorded_prefixes(keys);
   for (auto& [name, tracker] : trackers_) {
     for (const std::string& key : keys) tracker.on_key(context, key);
   }

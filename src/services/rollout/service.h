@@ -42,8 +42,8 @@ class Rollouts final : public Service {
   // Null: there are too many.
   Tracker* track(const std::string& prefix);
   // No report leads to a prefix whose members are all gone, so its keys must. Such a tracker ends again unless the
-  // present version is halted.
-  void track_halted_prefixes(const std::vector<std::string>& changed_keys);
+  // present version is halted, or its stages are unfinished.
+  void track_recorded_prefixes(const std::vector<std::string>& changed_keys);
   void publish(Context& context, const Report& report);
 
   ServiceRegistry* registry_ = nullptr;
@@ -51,7 +51,7 @@ class Rollouts final : public Service {
   Departures departures_{former_};
   std::map<std::string, Tracker> trackers_;  // by the key of its reports
   std::map<std::string, Session> sessions_;  // by prefix
-  std::set<std::string> once_halted_;        // the prefixes with a halt in their history
+  std::set<std::string> recorded_;           // see Ledger::has_open_run
 };
 
 }  // namespace hearsay::services::rollout

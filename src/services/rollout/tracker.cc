@@ -62,20 +62,18 @@ void Tracker::on_outcome(const Context& context, const component::Outcome& outco
 
 bool Tracker::is_deserted() const {
   // A halt is shown until an operator or a new version ends it, also when the fleet is scaled to zero. So is
-  // a version that has been resumed, because it may be bad.
-  const bool is_resumed = !facts_.is_present_good() && facts_.present.orders.attempt > 0;
+  // a version whose stages have begun, because the next machines would continue with it.
+  const bool is_unfinished =
+      !facts_.is_present_good() && (facts_.present.plan || facts_.present.orders.attempt > 0);
   const bool is_halted = facts_.shown().halt || shown().due == Verdict::Due::halt;
   const auto is_reporting = [](const auto& member) { return member.second.is_reporting; };
-  return !is_stale_ && !is_halted && !is_resumed && std::ranges::none_of(facts_.members, is_reporting) &&
-         !knows_more_than_plan();
+  return !is_stale_ && !is_halted && !is_unfinished && std::ranges::none_of(facts_.members, is_reporting);
 }
 
-// Members that come later have no reports of those that are gone, and would wait for them for ever.
-bool Tracker::knows_more_than_plan() const {
-  if (!facts_.present.plan || facts_.is_present_good()) return false;
-  const auto is_known = [this](const std::string& name) { return facts_.member(name).is_known(); };
-  return verdicts_.present.due == Verdict::Due::plan ||
-         std::ranges::any_of(verdicts_.present.queue.order, is_known);
+bool Tracker::is_listed() const {
+  const auto takes_part = [](const auto& member) { return member.second.is_reporting && !member.second.has_left; };
+  return !is_deserted() &&
+         (shown().rollout.state != Rollout::State::done || std::ranges::any_of(facts_.members, takes_part));
 }
 
 void Tracker::on_key(const Context& context, const std::string& key) {

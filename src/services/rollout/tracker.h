@@ -32,8 +32,10 @@ class Tracker {
   const Verdict& shown() const { return verdicts_.shown(facts_); }
   // Fills in Participant::zone, which only a new plan needs.
   void read_zones(const Context& context);
-  // No member takes part any more, there is no halt to show, and the plan waits for none.
+  // No member takes part any more, there is no halt to show, and no stages are unfinished.
   bool is_deserted() const;
+  // The reports of members that have left stay for a day, but a command must not wait for those members.
+  bool is_listed() const;
   // The shown rollout as people are told it. Members go back as soon as they hear of a halt, but it is told only
   // when this node has it on its disk. Otherwise a crash could take it back.
   Rollout as_told(Rollout rollout) const;
@@ -44,7 +46,6 @@ class Tracker {
   void review(Context& context);
   void judge_again(const Context& context);
   bool is_halt_unsaved() const;
-  bool knows_more_than_plan() const;
   void read_values(const Context& context);
   std::string why_incomplete(const Context& context) const;
   void note_duty(Time now);
