@@ -62,6 +62,7 @@ struct Facts {
   Run present{};                      // of the values under the prefix
   Run good{};                         // of the last version that has passed all stages
   std::set<std::string> once_good{};  // the versions in the history that have passed all stages
+  bool has_ended_run = false;         // the history has one besides the present one, done or halted
   Duration version_age{};
   Duration written_ago{};  // by wall clocks, so it may only make a decision more careful
   std::string writer{};    // of the latest value
@@ -79,6 +80,9 @@ struct Facts {
   bool misses_members = false;        // by its own count, and not only by that of a member that it has joined
   std::vector<std::string> missed{};  // until then: those members, as far as they have been declared failed
   std::set<std::string> former{};  // they count as down, although they have no report here (former_participants.h)
+  // Report::started of members that this node has seen leave, long enough ago for their syncs to have gone back.
+  std::map<std::string, std::uint64_t> left_runs{};
+  bool has_saved_list = false;
   bool has_whole_saved_list = false;  // see FormerParticipants::was_whole
   bool has_census = false;            // a participant that knows the fleet has listed it (census.h)
   bool has_seen_one_go = false;       // some participant has stopped counting during this run

@@ -279,6 +279,14 @@ TEST_F(RolloutJudge, a_version_is_not_the_first_while_a_member_from_before_a_res
   EXPECT_TRUE(is_present_first(facts)) << "it had begun as the first before the restart";
 }
 
+TEST_F(RolloutJudge, a_version_is_not_the_first_if_the_history_has_a_halted_one) {
+  facts.good = {};
+  facts.present = first_run_of("new");
+  facts.members = {{"a", {.presence = Presence::up, .report = {.prefix = "web/", .format = kReportFormat}}}};
+  facts.has_ended_run = true;
+  EXPECT_FALSE(is_present_first(facts));
+}
+
 TEST_F(RolloutJudge, a_member_that_cannot_return_to_the_good_version_blocks_it_until_it_is_skipped) {
   facts.present = {"old", "3"};
   EXPECT_EQ(verdict().rollout.state, Rollout::State::done);

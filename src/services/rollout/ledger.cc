@@ -205,7 +205,9 @@ void Ledger::read_records(Facts& facts, const KvVersion& written) const {
   facts.good = {good.version, good.run};
   facts.present.id = id_of({facts.present.version, good.run});
   facts.once_good.clear();
+  facts.has_ended_run = false;
   for (const KvEntry& entry : read(ListKv{key("end/")})) {
+    if (entry.key != key("end/" + facts.present.id)) facts.has_ended_run = true;
     if (const End end = decode<End>(entry.value); end.failure.empty()) facts.once_good.insert(end.version);
   }
   for (Run* run : {&facts.good, &facts.present}) {

@@ -43,6 +43,21 @@ bool is_expected_elsewhere(const Context& context, const Facts& facts) {
          context.now.steady - arrival.probed_at < kReportWait;
 }
 
+// A member that has left starts again with its keys, but without a list. The others have given its turn away, and
+// its copy of the plan may not say so. New machines that find it know no more than it does.
+bool may_follow_outdated_plan(const Context& context, const Facts& facts) {
+  const auto& plan = facts.present.plan;
+  if (!component::has_restarted(context) || facts.has_saved_list || !plan || facts.is_present_good()) return false;
+  const table::MemberTable& members = context.members;
+  return std::ranges::none_of(members.order(), [&](MemberId id) {
+    if (members.is_self(id) || !is_seen(members, id)) return false;
+    const std::string name(members.name(id));
+    const Participant& member = facts.member(name);
+    if (!member.is_known()) return context.now.steady - members.row(id).status_since >= kReportWait;
+    return member.report.is_resumed() || std::ranges::count(plan->order, name) > 0;
+  });
+}
+
 bool sees_most_members(const Context& context, const Facts& facts) {
   const table::MemberTable& members = context.members;
   const auto seen = std::ranges::count_if(members.order(), [&](MemberId id) { return is_seen(members, id); });
@@ -189,7 +204,8 @@ void OwnView::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
   }
   facts.misses_members =
       (!facts.has_whole_saved_list && knows_whom_it_misses(context, facts) && !sees_most_members(context, facts)) ||
-      !sees_most_participants(context, facts) || is_expected_elsewhere(context, facts);
+      !sees_most_participants(context, facts) || is_expected_elsewhere(context, facts) ||
+      may_follow_outdated_plan(context, facts);
   for (const std::string& name : facts.former) {
     if (!context.members.find(name).valid()) facts.missed.push_back(name);
   }

@@ -232,6 +232,7 @@ void Roster::update_former(const Context& context, Facts& facts) {
   });
   facts.has_seen_one_go = facts.has_seen_one_go || gone > 0;
   former_->expire(context.now.wall);
+  facts.has_saved_list = former_->has_resumed(facts.prefix);
   facts.has_whole_saved_list = former_->was_whole(facts.prefix);
   facts.former.clear();
   const std::set<std::string> barred_before = std::exchange(barred_former_, {});
