@@ -200,7 +200,8 @@ struct RolloutParticipant {
   std::string prefix;
   std::string name;
   WallTime last_up{};
-  bool ends_list = false;  // with those before it, these are all members that count for the prefix
+  bool ends_list = false;      // with those before it, these are all members that count for the prefix
+  std::uint64_t left_run = 0;  // not 0: it counts no more, because it has left in this run, at `last_up`
   bool operator==(const RolloutParticipant&) const = default;
 };
 struct ReadRolloutParticipants {

@@ -341,6 +341,28 @@ def test_ephemeral_members_that_left_while_the_other_participants_were_off_block
     wait_until("it is applied", lambda: all(has(agent) == "3" for agent in rack), 90)
 
 
+def test_leaves_block_nothing_if_their_only_witness_has_restarted(fleet):
+    (server,) = fleet.in_order(1)
+    witness, *workers = [fleet.add() for _ in range(4)]
+    for worker in workers:
+        fleet.sync(worker)
+    wait_until("all count the workers", lambda: all(len(names_up(one)) == 4 for one in (server, witness)))
+    server.sync.terminate()
+    server.sync.wait()
+    server.end(signal.SIGTERM)
+    for worker in workers:
+        worker.sync.terminate()
+        worker.sync.wait()
+        run(worker, "leave")
+    wait_until("it has seen them leave", lambda: witness.json("rollout", "status")["rollouts"][0]["needed"] == 1)
+    witness.end(signal.SIGTERM)
+    for one in (witness, server):
+        one.start()
+    fleet.sync(server)
+    wait_until("it takes part", lambda: server.name in names_up(server))
+    assert "done: 1 member has" in run(server, "kv put web/conf 3 --wait applied --timeout 60s")
+
+
 def test_a_shutdown_in_the_middle_of_a_trial_neither_halts_nor_blocks(fleet):
     first, second, third = fleet.in_order(3, soak="5s", stages="1")
     run(second, "kv put web/conf 3")

@@ -320,7 +320,12 @@ Result<void> decode_participants(const boost::json::object& object, SavedState& 
     const auto last_up = wall_time_at(entry.get_object(), "last_up_ms");
     if (!prefix || !name) return malformed();
     // Only a wrong clock gives an unusable time, and that must not cost the whole file.
-    if (last_up) state.participants.push_back({*prefix, *name, *last_up, entry.get_object().contains("ends_list")});
+    if (!last_up) continue;
+    const auto* left_run = entry.get_object().if_contains("left_run");
+    boost::system::error_code error;
+    state.participants.push_back({*prefix, *name, *last_up, entry.get_object().contains("ends_list"),
+                                  left_run == nullptr ? 0 : left_run->to_number<std::uint64_t>(error)});
+    if (error) return malformed();
   }
   return {};
 }
@@ -332,6 +337,7 @@ boost::json::array encode_participants(const std::vector<RolloutParticipant>& pa
                     {"name", clean_text(member.name)},
                     {"last_up_ms", member.last_up.time_since_epoch() / std::chrono::milliseconds(1)}});
     if (member.ends_list) list.back().get_object()["ends_list"] = true;
+    if (member.left_run != 0) list.back().get_object()["left_run"] = member.left_run;
   }
   return list;
 }

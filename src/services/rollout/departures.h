@@ -16,6 +16,8 @@ class Departures {
   explicit Departures(FormerParticipants& former) : former_(&former) {}
 
   void on_left(Time now, const std::string& name);
+  // Takes over the leaves that this node has saved before its restart.
+  void resume(Now now);
   // Another machine may have got the name.
   void on_back(std::string_view name);
   void on_request(component::Context& context, StreamId stream, const wire::RolloutDepartures& request) const;

@@ -29,5 +29,19 @@ TEST_F(DeparturesTest, a_leave_says_nothing_about_a_later_machine_with_the_same_
   EXPECT_EQ(confirmed("w1", 1000), 0u);
 }
 
+TEST_F(DeparturesTest, a_leave_is_still_confirmed_after_a_restart_of_its_witness) {
+  const Now now = context().now;
+  const std::vector<RolloutParticipant> saved{{"web/", "w1", now.wall - std::chrono::seconds(100), false, 7}};
+  former.resume(saved, now.wall);
+  departures.resume(now);
+  EXPECT_EQ(confirmed("w1", 100), 1u);
+  EXPECT_EQ(confirmed("w1", 99), 0u);
+  EXPECT_TRUE(former.counted(now.wall).empty());
+  EXPECT_EQ(former.saved_leaves(now.wall), saved);
+  EXPECT_TRUE(former.saved_leaves(now.wall + std::chrono::days(30)).empty());
+  departures.on_back("w1");
+  EXPECT_TRUE(former.saved_leaves(now.wall).empty());
+}
+
 }  // namespace
 }  // namespace hearsay::services::rollout

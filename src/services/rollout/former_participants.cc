@@ -5,9 +5,20 @@
 #include "services/rollout/queue.h"
 
 namespace hearsay::services::rollout {
+namespace {
+
+constexpr std::size_t kLeavesKept = 256;
+// A plan waits for a member without a limit, and a cluster may be switched off for the holidays.
+constexpr Duration kLeaveRemembered = std::chrono::days(30);
+
+}  // namespace
 
 void FormerParticipants::resume(const std::vector<RolloutParticipant>& saved, WallTime now) {
   for (const RolloutParticipant& former : saved) {
+    if (former.left_run != 0) {
+      remember_leave(former.prefix, former.name, {std::min(former.last_up, now), former.left_run});
+      continue;
+    }
     // The clock may have been set back.
     of(former.prefix)[former.name] = std::min<WallTime>(former.last_up, now + LastUpStep(1));
     resumed_.insert(former.prefix);
@@ -15,7 +26,7 @@ void FormerParticipants::resume(const std::vector<RolloutParticipant>& saved, Wa
   }
   // After a long time without power, those may be up, and have only expired because this node was down.
   for (const RolloutParticipant& former : saved) {
-    if (former.last_up <= now - kAbsenceCounted) whole_.erase(former.prefix);
+    if (former.left_run == 0 && former.last_up <= now - kAbsenceCounted) whole_.erase(former.prefix);
   }
 }
 
@@ -25,7 +36,6 @@ void FormerParticipants::forget(const std::string& name) {
 }
 
 void FormerParticipants::note_leave(const std::string& name) {
-  constexpr std::size_t kLeavesKept = 256;
   if (!has_left_lately(name)) left_lately_.push_back(name);
   if (left_lately_.size() > kLeavesKept) left_lately_.pop_front();
 }
@@ -34,7 +44,36 @@ bool FormerParticipants::has_left_lately(const std::string& name) const {
   return std::ranges::find(left_lately_, name) != left_lately_.end();
 }
 
+void FormerParticipants::remember_leave(const std::string& prefix, const std::string& name, Leave leave) {
+  Leaves& leaves = leaves_[prefix];
+  leaves[name] = leave;
+  if (leaves.size() > kLeavesKept)
+    leaves.erase(std::ranges::min_element(leaves, {}, [](const auto& entry) { return entry.second.at; }));
+}
+
+void FormerParticipants::forget_leave(const std::string& name) {
+  for (auto& [prefix, leaves] : leaves_) leaves.erase(name);
+}
+
+FormerParticipants::Leaves FormerParticipants::leaves_of(const std::string& prefix) const {
+  const auto found = leaves_.find(prefix);
+  return found == leaves_.end() ? Leaves{} : found->second;
+}
+
+std::vector<RolloutParticipant> FormerParticipants::saved_leaves(WallTime now) const {
+  std::vector<RolloutParticipant> recent;
+  for (const auto& [prefix, leaves] : leaves_) {
+    for (const auto& [name, leave] : leaves) {
+      if (leave.at > now - kLeaveRemembered) recent.push_back({prefix, name, leave.at, false, leave.run});
+    }
+  }
+  return recent;
+}
+
 void FormerParticipants::expire(WallTime now) {
+  for (auto& [prefix, leaves] : leaves_)
+    std::erase_if(leaves, [&](const auto& entry) { return entry.second.at <= now - kLeaveRemembered; });
+  std::erase_if(leaves_, [](const auto& entry) { return entry.second.empty(); });
   for (auto& [prefix, last_up] : by_prefix_)
     std::erase_if(last_up, [&](const auto& entry) { return entry.second <= now - kAbsenceCounted; });
   std::erase_if(by_prefix_, [](const auto& entry) { return entry.second.empty(); });

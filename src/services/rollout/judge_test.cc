@@ -308,6 +308,15 @@ TEST_F(RolloutJudge, members_that_a_version_is_not_for_open_no_stage_for_late_on
   EXPECT_EQ(allowed(), "d");
 }
 
+TEST_F(RolloutJudge, a_saved_leave_frees_the_place_of_that_run_and_of_no_later_one) {
+  facts.members.at("a") = {};
+  facts.present.plan->started["a"] = 7;
+  facts.left_runs["a"] = 6;
+  EXPECT_TRUE(revise_plan(facts).gone.empty());
+  facts.left_runs["a"] = 7;
+  EXPECT_EQ(revise_plan(facts).gone, std::set<std::string>{"a"});
+}
+
 TEST_F(RolloutJudge, nothing_is_done_unless_somebody_has_passed) {
   for (auto& [name, member] : facts.members) member.report.excluded = "new";
   facts.present.plan = revise_plan(facts);

@@ -18,6 +18,13 @@ std::string departure_id(const Run& run, const std::string& name) {
   return id_of({"departed", run.trial(), name, std::to_string(started.contains(name) ? started.at(name) : 0)});
 }
 
+// This node has seen the planned run of the member leave, or a later one. It may have restarted since.
+bool has_seen_leave(const Facts& facts, const std::string& name) {
+  const auto& started = facts.present.plan.value().started;
+  const auto left = facts.left_runs.find(name);
+  return left != facts.left_runs.end() && (!started.contains(name) || left->second >= started.at(name));
+}
+
 std::set<std::string> all_confirmations(const Facts& facts) {
   std::set<std::string> all;
   for (const auto& [name, member] : facts.members) {
@@ -61,7 +68,8 @@ class Revision {
 
  private:
   bool has_departed_unseen(const std::string& name) const {
-    return !facts_.member(name).is_known() && confirmations_.contains(departure_id(facts_.present, name));
+    return !facts_.member(name).is_known() &&
+           (has_seen_leave(facts_, name) || confirmations_.contains(departure_id(facts_.present, name)));
   }
 
   bool maybe_drop(std::size_t place) {
@@ -235,7 +243,8 @@ std::vector<std::string> unrecorded_departures(const Facts& facts) {
   const Plan revised = revise_plan(facts);
   for (const std::string& name : revised.gone) {
     // Only its own observations, or two members would tell each other for ever.
-    if (facts.present.plan.value().gone.contains(name) || !facts.member(name).is_known()) continue;
+    const bool is_own = facts.member(name).is_known() || has_seen_leave(facts, name);
+    if (facts.present.plan.value().gone.contains(name) || !is_own) continue;
     if (ids.size() < kDeparturesReportedMax) ids.push_back(departure_id(facts.present, name));
   }
   return ids;

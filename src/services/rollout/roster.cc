@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "membership/component/ephemeral.h"
 #include "services/rollout/permission.h"
+#include "services/rollout/plan.h"
 #include "services/rollout/queue.h"
 #include "services/rollout/replacements.h"
 
@@ -243,6 +244,21 @@ void Roster::update_former(const Context& context, Facts& facts) {
   }
 }
 
+void Roster::update_leaves(const Context& context, Facts& facts) {
+  const FormerParticipants::Leaves remembered = former_->leaves_of(facts.prefix);
+  facts.left_runs.clear();
+  for (const auto& [name, leave] : remembered) {
+    if (context.now.wall - leave.at >= kAbsentWait) facts.left_runs.emplace(name, leave.run);
+  }
+  for (const auto& [name, member] : facts.members) {
+    // A failure must be recorded as a halt, and only the report has it.
+    const bool has_left = member.presence == Presence::departed && member.has_left && member.report.started != 0 &&
+                          !(member.report.phase == Phase::failed && member.report.trial == facts.present.trial());
+    if (has_left && !remembered.contains(name) && member.absent_for < kRemembered)
+      former_->remember_leave(facts.prefix, name, {context.now.wall - member.absent_for, member.report.started});
+  }
+}
+
 void Roster::refresh(const Context& context, Facts& facts) {
   update_former(context, facts);
   update_awaited(facts);
@@ -253,6 +269,7 @@ void Roster::refresh(const Context& context, Facts& facts) {
     observe(context, facts, name, member);
     if (member.is_replaced || (member.is_known() && !is_counted(member, {}))) facts.has_seen_one_go = true;
   }
+  update_leaves(context, facts);
   std::erase_if(facts.members, [&](const auto& entry) {
     const Participant& member = entry.second;
     // An ephemeral member that is forgotten may only be cut off.

@@ -43,6 +43,7 @@ class Roster {
     Status status = Status::left;
     bool is_there = false;  // it is alive and reachable, and publishes a report
   };
+  void update_leaves(const Context& context, Facts& facts);
   void update_former(const Context& context, Facts& facts);
   void update_awaited(const Facts& facts);
   void observe(const Context& context, const Facts& facts, const std::string& name, Participant& member);

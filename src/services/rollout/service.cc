@@ -1,6 +1,7 @@
 #include "services/rollout/service.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "base/utf8.h"
 #include "hearsay/state.h"
@@ -130,6 +131,7 @@ void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& li
 
 void Rollouts::on_command(Context& context, CommandId id, const ResumeRolloutParticipants& last) {
   former_.resume(last.participants, context.now.wall);
+  departures_.resume(context.now);
   done<ResumeRolloutParticipants>(context, id, {});
 }
 
@@ -137,6 +139,8 @@ std::vector<RolloutParticipant> Rollouts::read(const ReadRolloutParticipants& qu
   std::vector<RolloutParticipant> all = former_.counted(question.now);
   for (const auto& [key, tracker] : trackers_)
     append_to_saved_list(tracker.facts(), now - tracker.refreshed_at(), question.now, all);
+  // They come last, so that they are the first to go if not all can be saved.
+  std::ranges::copy(former_.saved_leaves(question.now), std::back_inserter(all));
   return all;
 }
 
