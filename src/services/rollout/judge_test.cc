@@ -317,6 +317,14 @@ TEST_F(RolloutJudge, a_saved_leave_frees_the_place_of_that_run_and_of_no_later_o
   EXPECT_EQ(revise_plan(facts).gone, std::set<std::string>{"a"});
 }
 
+TEST_F(RolloutJudge, a_scale_in_that_takes_the_member_that_has_passed_is_not_blamed_on_the_version) {
+  set("abc", Presence::departed, 20s);
+  for (const char* name : {"b", "c"}) facts.members.at(name).report.interruptions = 1;
+  EXPECT_EQ(revise_plan(facts).interrupted, 2u);
+  facts.members.at("a").report.passed = "new";
+  EXPECT_EQ(revise_plan(facts).interrupted, 0u);
+}
+
 TEST_F(RolloutJudge, nothing_is_done_unless_somebody_has_passed) {
   for (auto& [name, member] : facts.members) member.report.excluded = "new";
   facts.present.plan = revise_plan(facts);

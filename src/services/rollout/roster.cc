@@ -38,6 +38,13 @@ bool has_lost_address(const Context& context, MemberId id) {
                           std::max({row.status_since, row.last_contact, context.now.steady - kReportWait}));
 }
 
+// A zone whose members have all shut down counts as cut off, also for some seconds after one of them has returned.
+bool has_reported_behind_cut(const Context& context, MemberId id, Time reported_at) {
+  if (!id.valid() || !context.members.is_unreachable(id)) return false;
+  const std::optional<Time>& cut_off_since = context.members.zones().of(id)->cut_off_since;
+  return cut_off_since && reported_at > std::max(*cut_off_since, context.now.steady - kReportWait);
+}
+
 // Losing its certificate gives a member no permission back.
 bool is_barred(const Context& context, const Facts& facts, const std::string& name, bool was_barred) {
   const Permission permission = permission_of(context, name, facts.prefix);
@@ -103,6 +110,7 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
   if (report) {
     if (!member.is_known() || report->trial != member.report.trial || report->phase != member.report.phase)
       seen_[name].phase_at = context.now.steady;
+    if (member.is_known() && *report != member.report) seen_[name].changed_at = context.now.steady;
     if (!member.is_known()) {
       member.known_since_start = report->started;
       take_place(context, facts, *former_, name, *report);
@@ -149,6 +157,8 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   if (id.valid()) note_restart_or_farewell(context, sighting, member, seen);
   const Time absent_since = std::min(seen.absent_since, now);
   Presence presence = presence_of(members, sighting, member, seen, now - absent_since);
+  if (presence == Presence::down && has_reported_behind_cut(context, id, seen.changed_at))
+    presence = Presence::unsure;
   const bool seems_orderly = presence == Presence::departed || presence == Presence::stopped;
   if (seems_orderly && (has_missed_return(facts, name, member) || may_have_forgotten_trial(facts, name))) {
     presence = status == Status::left || seems_failed(members, id) ? Presence::down : Presence::unsure;

@@ -28,6 +28,7 @@ class Roster {
 
  private:
   struct Seen {
+    Time changed_at = Time::min();  // its report
     Time phase_at{};
     Time reporting_since{};
     Time absent_since = kNever;
