@@ -75,7 +75,7 @@ std::vector<std::string> members_awaited(const api::Rollout& rollout) {
       return (has_turn && !member.note.empty()) || has_failed(member);
     if (rollout.cause == name_of(Rollout::Cause::member_silent)) return is_down && member.stage != 0;
     if (is_after_stages(rollout)) return has_failed(member);
-    return is_down && has_turn && !is_failure_reported && !is_in_state(rollout, Rollout::State::running);
+    return is_down && has_turn && !is_failure_reported && is_taken_back(rollout);
   });
 }
 

@@ -238,6 +238,8 @@ std::vector<Rollout::Past> Ledger::history(const Facts& facts, const Rollout& pr
       past.state = end->failure.empty() ? Rollout::State::done : Rollout::State::halted;
       past.reason = end->failure;
     }
+    // The record for release 0.4 keeps a late member's halt after an operator has ended it.
+    if (run.id == facts.good.id && !run.halt) past = {past.version, past.began, Rollout::State::done, ""};
     if (run.orders.is_aborted) past.state = Rollout::State::aborted;
     if (run.id == facts.present.id) past = {past.version, past.began, present.state, present.reason};
     history.push_back(std::move(past));

@@ -256,7 +256,7 @@ void Session::watch_health(const Input& in) {
   }
   if (!step.unhealthy.empty()) {
     const auto took = std::chrono::ceil<std::chrono::seconds>(in.now - std::min(since_, healthy_since_));
-    const bool is_as_before = !was_healthy_ && !report_.is_new && healthy_since_ == kNever;
+    const bool is_as_before = !was_healthy_.value_or(true) && !report_.is_new && healthy_since_ == kNever;
     return fail_trial(
         report_, "after " + base::duration_text(took) + (is_as_before ? ", as before, " : ", ") + step.unhealthy);
   }
@@ -265,7 +265,7 @@ void Session::watch_health(const Input& in) {
 
 Duration Session::recovery_time(const StepRollout& step) const {
   if (report_.is_new) return step.soak + kRecoveryMax;
-  return was_healthy_ ? std::min(step.soak, kRecoveryMax) : step.soak;
+  return was_healthy_.value_or(false) ? std::min(step.soak, kRecoveryMax) : step.soak;
 }
 
 // ---- events that follow from the verdicts ----

@@ -216,6 +216,14 @@ TEST_F(RolloutSession, a_new_version_reaches_a_machine_that_cannot_get_the_good_
   EXPECT_EQ(run(5), "new");
 }
 
+TEST_F(RolloutSession, an_agent_that_has_restarted_does_not_say_how_the_service_was_before) {
+  run(5);
+  run_without_agent(1);
+  unhealthy = "web is critical";
+  run(40);
+  EXPECT_EQ(own().note, "after 30s, web is critical");
+}
+
 // Programs have no Follower, which would count their starts.
 class RolloutProgram : public RolloutSession {
  protected:

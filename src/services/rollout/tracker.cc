@@ -189,9 +189,10 @@ void Tracker::note_duty(Time now) {
   Verdict& verdict = facts_.is_present_good() ? verdicts_.late : verdicts_.present;
   verdict.rollout.state = Rollout::State::blocked;
   verdict.rollout.cause = Rollout::Cause::records;
-  verdict.rollout.reason = (verdict.due == Verdict::Due::halt ? verdict.failure.failure + "; " : "") +
-                           "no member can write its records: the store is full (kv.bytes_max), or those that may "
-                           "write this prefix are down or have just restarted";
+  verdict.rollout.reason =
+      (verdict.due == Verdict::Due::halt ? verdict.failure.failure + "; " : "") +
+      "no member can write its records: their disks or the store (kv.bytes_max) are full, or those "
+      "that may write this prefix are down or have just restarted";
 }
 
 std::optional<Duration> Tracker::delay(const Context& context) const {
