@@ -101,6 +101,7 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
   add_fault("--rollout", "rollout", "NODE@TIME", "it writes a version that all apply in stages; half are bad");
   add_fault("--deadly-rollout", "deadly-rollout", "NODE@TIME+DURATION",
             "the same with a version that switches its machines off for this time");
+  add_fault("--full-disk", "full-disk", "NODE@TIME+DURATION", "its sync can write nothing during this time");
   add_fault("--churn", "churn", "COUNT@TIME+DURATION", "this many short-lived nodes come, write a key, and go");
   add_key("--seed", "cluster.seed", "S", "the seed for all random choices (default: 1)");
   add_each(app, "--set", "KEY=VALUE",

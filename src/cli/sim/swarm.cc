@@ -32,8 +32,10 @@ struct SwarmOptions : OutputOptions {
   bool kv = false;
   bool zoned = false;
   bool all = false;
+  bool rollouts = false;
 
   sim::ClusterPlan plan(std::uint64_t seed) const {
+    if (rollouts) return sim::rollout_swarm_plan(seed);
     if (all) return sim::all_swarm_plan(seed);
     const Family chosen = family.value_or(Family::swim);
     const sim::ClusterPlan flat = kv ? sim::kv_swarm_plan(seed, chosen) : sim::swarm_plan(seed, chosen);
@@ -63,6 +65,8 @@ void declare_sim_swarm(CLI::App& app, SwarmOptions& options) {
   app.add_flag(
       "--all", options.all,
       "the nodes are agents with data directories; each seed chooses its protocol, zones, features and faults");
+  app.add_flag("--rollouts", options.rollouts,
+               "only one kind of the plans of --all: versions are rolled out while machines come and go");
   app.add_flag("--shrink", options.shrink,
                "take faults and nodes away from the first three that fail, while they do");
 }
@@ -87,6 +91,8 @@ struct SwarmResult {
 std::string validate_swarm_options(const SwarmOptions& options) {
   if (options.all && (options.kv || options.zoned || options.family))
     return "with --all each seed chooses for itself; leave out --family, --kv and --zoned";
+  if (options.rollouts && (options.all || options.kv || options.zoned || options.family))
+    return "with --rollouts each seed chooses for itself; leave out --all, --family, --kv and --zoned";
   if (options.zoned && options.family == Family::heartbeat)
     return "the heartbeat family has no zones; leave out --zoned or --family";
   if (!options.budget.empty() && !base::parse_duration(options.budget))
@@ -141,7 +147,7 @@ Reproduction make_reproduction(const SwarmOptions& options, std::uint64_t seed, 
   if (shrinks) plan = sim::shrink(std::move(plan), kTries);
   const std::string plan_text = experiments::plan_words(plan);
   // --swarm-seed is shorter, but it only knows the unchanged plans of the plain swarm.
-  const bool needs_plan = shrinks || options.all || options.kv || options.zoned;
+  const bool needs_plan = shrinks || options.all || options.rollouts || options.kv || options.zoned;
   const std::string seed_text =
       "--swarm-seed " + std::to_string(seed) + (options.family == Family::heartbeat ? " --family heartbeat" : "");
   return {"hearsay sim cluster " + plan_text, "hearsay sim replay " + (needs_plan ? plan_text : seed_text)};

@@ -40,6 +40,9 @@ std::string plan_words(const sim::ClusterPlan& plan) {
   if (plan.ephemeral > 0) words += " --ephemeral " + std::to_string(plan.ephemeral);
   if (plan.services > 0) words += " --services " + std::to_string(plan.services);
   if (plan.without_sync > 0) words += " --set cluster.without_sync=" + std::to_string(plan.without_sync);
+  if (plan.tagged_versions) words += " --set cluster.tagged_versions=true";
+  if (plan.boot_scripts) words += " --set cluster.boot_scripts=true";
+  if (plan.one_deployer) words += " --set cluster.one_deployer=true";
   if (plan.disk_delay != usual_plan.disk_delay)
     words += " --set cluster.disk_delay=" + base::duration_text(plan.disk_delay);
   for (const sim::Zone& zone : plan.zones)

@@ -48,6 +48,8 @@ void add_feature_errors(const ClusterPlan& plan, std::vector<ConfigFault>& error
                       "use at most " + std::to_string(plan.nodes / 2)});
   if (plan.limited_roles && !plan.identities)
     errors.push_back({"cluster.limited_roles", "only identities have roles", "switch identities on"});
+  if (plan.one_deployer && !plan.limited_roles)
+    errors.push_back({"cluster.one_deployer", "all nodes may write every key", "switch limited_roles on"});
   if (plan.identities && !can_have_identities(plan))
     errors.push_back({"cluster.identities", "identities need the swim family, and nodes that all join at the start",
                       "leave out joined, join storms and changes of keys"});

@@ -49,6 +49,9 @@ struct ClusterPlan {
   bool thief = false;                                  // ... and somebody lies with a stolen one
   bool limited_roles = false;                          // ... and only the first one may write every key
   std::size_t without_sync = 0;                        // this many nodes take no part in rollouts: n1, n3, ...
+  bool tagged_versions = false;  // half of the versions change only a file that n2, n5, ... do not get
+  bool boot_scripts = false;     // machines with files run `--once --last-good` before their sync
+  bool one_deployer = false;     // with limited roles: only the first node may write versions and their records
 };
 bool has_data_dirs(const ClusterPlan& plan);
 bool has_fault(const ClusterPlan& plan, Fault::What what);

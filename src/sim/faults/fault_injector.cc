@@ -116,6 +116,8 @@ void FaultInjector::plan_fault(const Fault& fault, const base::Rng& rng) {
                         [this, fault](bool on) { cluster_.set_slow(fault.place, on ? fault.amount : Duration{}); });
     case Fault::What::drift:
       return plan_while(fault, [this, fault](bool on) { cluster_.set_drift(fault.place, on ? fault.ppm : 0); });
+    case Fault::What::full_disk:  // the rollouts' feature reads it from the plan
+      return plan_while(fault, [this, place](bool on) { say(place, on ? "has a full disk" : "has room again"); });
     case Fault::What::jump:
       return plan_at(fault.at, [this, fault] { cluster_.jump_wall(fault.place, fault.amount); });
     case Fault::What::flap:

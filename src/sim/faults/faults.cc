@@ -53,6 +53,7 @@ constexpr std::array<FaultKind, kFaultKinds> kKinds{{
     {"rollout", Subject::node, Lasts::no},
     {"deadly-rollout", Subject::node, Lasts::must},
     {"churn", Subject::count, Lasts::must},
+    {"full-disk", Subject::node, Lasts::must},
 }};
 
 constexpr std::size_t kTurnsMax = 100'000;  // of one flapping cut

@@ -58,7 +58,8 @@ struct Fault {
     file,         // it announces a file, or deletes one
     rollout,      // it writes a version that all apply in stages, and that may be bad
     deadly_rollout,  // the same with one that switches off the machines that apply it; they are back after `lasts`
-    churn,  // `count` short-lived nodes come and go within `lasts`, some with the name or address of another
+    churn,      // `count` short-lived nodes come and go within `lasts`, some with the name or address of another
+    full_disk,  // the sync of `place` can write nothing for `lasts`
   };
   What what = What::crash;
   Duration at{};
@@ -72,7 +73,7 @@ struct Fault {
   // Of a group: the first and the last node on the other side of the fault. None: all others.
   std::optional<std::pair<Place, Place>> against{};
 };
-inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Fault::What::churn) + 1;
+inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Fault::What::full_disk) + 1;
 inline bool needs_data_dirs(Fault::What what) { return what >= Fault::What::stop; }
 
 // What a kind of fault needs, and its name in command lines, files and logs.

@@ -33,6 +33,7 @@ inline Place liar_of(const ClusterPlan& plan) { return plan.nodes - 1; }
 inline MemberRole limited_role_of(const ClusterPlan& plan, const WithdrawnKeys& withdrawn, Place place) {
   MemberRole role{"limited",
                   {"event:*", "file:*", "kv:large", "kv:web/*", "leader:*", "query:*", "rollout:*", "service:*"}};
+  if (plan.one_deployer) std::erase(role.write, "kv:web/*");
   if (place % 2 == 1 && place != liar_of(plan)) role.write.emplace_back("agent");
   for (std::size_t key = 0; key < kOperatorKeys.size(); ++key) {
     if (may_write(plan, withdrawn, place, key)) role.write.push_back(std::string("kv:") + kOperatorKeys[key]);

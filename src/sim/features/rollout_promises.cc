@@ -9,7 +9,7 @@ namespace hearsay::sim {
 
 bool has_only_orderly_churn(const ClusterPlan& plan) {
   using What = Fault::What;
-  static constexpr What kOrderly[] = {What::leave, What::stop, What::join_storm};
+  static constexpr What kOrderly[] = {What::leave, What::stop, What::join_storm, What::mass_restart};
   const auto is_orderly = [](const Fault& fault) { return std::ranges::count(kOrderly, fault.what) > 0; };
   return !is_lossy(plan) && std::ranges::all_of(faults_between(plan, {}, plan.duration), is_orderly);
 }
@@ -84,6 +84,13 @@ void RolloutPromises::on_runs(Place place, const std::string& version, FilesBefo
   check_turn(place, version);
 }
 
+// It proves nothing about the version, and needs no turn.
+void RolloutPromises::on_unaffected(Place place, const std::string& version) {
+  note_soaked_machines();
+  machines_[place].version = version;
+  histories_[version].ran.insert(place);
+}
+
 void RolloutPromises::check_turn(Place place, const std::string& version) {
   const History& history = histories_[version];
   const Group& group = machines_[place].printed_good.contains(version) ? history.late : history.staged;
@@ -144,7 +151,7 @@ void RolloutPromises::check_halt(Place place, const Rollout& rollout) {
   std::set<std::string>& printed = machines_[place].printed_halts;
   if (rollout.state == Rollout::State::halted) {
     printed.insert(rollout.version);
-    if (version.flaw == RolledVersion::Flaw::none && has_only_orderly_churn(agents_.plan()))
+    if (version.is_flawless() && has_only_orderly_churn(agents_.plan()))
       agents_.found(place, "ordinary churn halts no rollout", rollout.line());
   } else if (rollout.cause != Rollout::Cause::incomplete && printed.contains(rollout.version) &&
              !histories_[rollout.version].has_orders) {
@@ -156,7 +163,7 @@ void RolloutPromises::check_success(Place place, const Rollout& rollout) {
   History& history = histories_[rollout.version];
   const RolledVersion& version = versions_.at(rollout.version);
   if (std::exchange(history.is_done, true) || history.is_first) return;
-  // The machines that have run from the beginning, and whose role lets them take part. Those that have
+  // The machines that have run from the beginning, and whose role and tags let them take part. Those that have
   // passed are members in any case, however often they have restarted.
   std::size_t steady = 0;
   for (const auto& [other, machine] : machines_) {
@@ -164,7 +171,8 @@ void RolloutPromises::check_success(Place place, const Rollout& rollout) {
     const auto barred = agents_.last_barred.find(other);
     const bool is_barred =
         barred != agents_.last_barred.end() && agents_.clock() - barred->second < std::chrono::seconds(5);
-    const bool has_stayed = !is_barred && machine.up_since == Duration{} && agents_.runs(other);
+    const bool has_stayed =
+        !is_barred && version.is_for(other) && machine.up_since == Duration{} && agents_.runs(other);
     if (other < agents_.plan().nodes && (has_stayed || history.staged.proven.contains(other))) ++steady;
   }
   const std::size_t proven = history.staged.proven.size();
@@ -177,7 +185,9 @@ std::string RolloutPromises::disagreement(const std::vector<Place>& together, co
   if (!versions_.contains(rollout.version)) return {};
   const RolledVersion& present = versions_.at(rollout.version);
   const bool is_halted = rollout.state == Rollout::State::halted;
-  const bool may_stay_halted = present.flaw != RolledVersion::Flaw::none;
+  const bool may_stay_halted = !present.is_flawless();
+  const bool is_for_nobody = std::ranges::none_of(together, [&](Place place) { return present.is_for(place); });
+  if (is_for_nobody && rollout.cause == Rollout::Cause::too_few_members) return {};
   if (rollout.state != Rollout::State::done && !(is_halted && may_stay_halted))
     return "the rollout of \"" + present.value + "\" is " + rollout.line();
   for (const Place place : together) {

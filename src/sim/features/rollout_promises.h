@@ -25,7 +25,17 @@ struct RolledVersion {
   std::uint64_t victims = ~std::uint64_t{0};  // a bit for each place
   Duration deadly_until{};                    // afterwards it only does not start
   bool is_initial = false;                    // it is there before the first sync
-  Flaw flaw_at(Place place) const { return (victims >> place % 64 & 1) != 0 ? flaw : Flaw::none; }
+  // Not null: it differs from that version only in a file for the machines with a tag.
+  const RolledVersion* base = nullptr;
+
+  bool is_for(Place place) const { return base == nullptr || place % 3 != 2; }
+  // The version whose files this machine has with it.
+  const RolledVersion& files_at(Place place) const { return is_for(place) ? *this : base->files_at(place); }
+  Flaw flaw_at(Place place) const {
+    const RolledVersion& files = files_at(place);
+    return (files.victims >> place % 64 & 1) != 0 ? files.flaw : Flaw::none;
+  }
+  bool is_flawless() const { return flaw == Flaw::none && (base == nullptr || base->is_flawless()); }
 };
 
 class RolloutPromises {
@@ -36,6 +46,8 @@ class RolloutPromises {
 
   // The machine runs this version from now on; empty: none.
   void on_runs(Place place, const std::string& version, FilesBefore before);
+  // The machine has this version from now on, but its files have stayed the same, because it lacks the tag.
+  void on_unaffected(Place place, const std::string& version);
   void on_started(Place place);
   void on_shutdown(Place place);
   void on_barred(Place place);

@@ -8,6 +8,7 @@
 #include "hearsay/readiness.h"
 #include "services/rollout/follower.h"
 #include "services/rollout/records.h"
+#include "sim/features/rolled_machine.h"
 #include "sim/features/rollout_promises.h"
 
 namespace hearsay::sim {
@@ -16,82 +17,16 @@ namespace {
 using Flaw = RolledVersion::Flaw;
 using services::rollout::kLocalVersion;
 
-constexpr const char* kRolledPrefix = "web/";
 constexpr Duration kStepPause = std::chrono::milliseconds(500);
-constexpr Duration kHealthyAtFirst = std::chrono::seconds(1);  // with Flaw::turns_unhealthy
 constexpr unsigned kOperatorPauseSeconds = 10;
+
+std::string id_of_value(const std::string& value) { return services::rollout::version_of({{"conf", value}}); }
 
 RolledVersion pick_initial_version(base::Rng rng) {
   if (rng.chance(0.8)) return {.value = "good 0", .is_initial = true};
   const Flaw flaw = rng.chance(0.5) ? Flaw::does_not_start : Flaw::turns_unhealthy;
   return {.value = "bad on some 0", .flaw = flaw, .victims = rng.next(), .is_initial = true};
 }
-
-// A server with a directory, and a program that runs what is in it.
-class RolledMachine final : public services::rollout::Machine {
- public:
-  RolledMachine(Agents& agents, Place place, const std::map<std::string, RolledVersion>& versions,
-                RolloutPromises& promises)
-      : agents_(agents), place_(place), versions_(versions), promises_(promises) {}
-
-  struct Directory {
-    std::string present{};
-    std::string fallback{};
-    std::string memory{};
-  };
-  Directory directory;
-  bool is_running = false;  // its program
-  bool is_barred = false;   // its agent has refused its last step, for lack of the permission
-  std::optional<services::rollout::Follower> sync;
-  Rollout status;  // that its agent has last shown
-
-  Flaw flaw() const {
-    return directory.present.empty() ? Flaw::none : versions_.at(directory.present).flaw_at(place_);
-  }
-  bool is_healthy() const { return flaw() == Flaw::none || agents_.cluster().elapsed() - since_ < kHealthyAtFirst; }
-
-  bool has_files() const override { return !directory.present.empty(); }
-  Result<void> save_memory(const std::string& memory) override {
-    directory.memory = memory;
-    return {};
-  }
-  void log(const std::string& /*line*/) override {}
-  Readiness prepare(const std::string& /*version*/, const std::string& /*good*/) override { return {}; }
-  Result<Applied> apply(const std::string& version, bool /*is_trial*/) override {
-    if (!agents_.node(place_).read(ReadRolloutVersion{kRolledPrefix, version}))
-      return fail(Errc::not_found, "its agent lacks the version");
-    return run(version);
-  }
-  void maybe_retry() override {}
-  std::string error() const override {
-    return flaw() == Flaw::none || flaw() == Flaw::turns_unhealthy ? "" : "it does not start";
-  }
-  bool has_fallback() const override { return !directory.fallback.empty(); }
-  void keep_as_fallback() override { directory.fallback = directory.present; }
-  void go_back() override { run(directory.fallback); }
-
- private:
-  Applied run(const std::string& version) {
-    if (directory.present == version && is_running) return Applied::unchanged;
-    directory.present = version;
-    is_running = true;
-    since_ = agents_.cluster().elapsed();
-    agents_.say(place_, "applies: " + versions_.at(version).value);
-    const auto before = !has_fallback()                       ? FilesBefore::none
-                        : directory.fallback == kLocalVersion ? FilesBefore::own
-                                                              : FilesBefore::version;
-    promises_.on_runs(place_, version == kLocalVersion ? "" : version, before);
-    if (flaw() == Flaw::kills_machine && agents_.clock() < versions_.at(version).deadly_until)
-      agents_.later(place_, {}, [this] { agents_.kill_machine(place_); });
-    return Applied::changed;
-  }
-
-  Agents& agents_;
-  const Place place_;
-  const std::map<std::string, RolledVersion>& versions_;
-  RolloutPromises& promises_;
-  Duration since_{};
-};
 
 class StagedVersions final : public Feature {
  public:
@@ -107,6 +42,7 @@ class StagedVersions final : public Feature {
     RolledMachine& machine = entry->second;
     if (!has_sync(place)) return watch(place);
     if (is_new && may_have_own_files_ && rng_.chance(0.5)) machine.directory.present = kLocalVersion;
+    if (agents_.plan().boot_scripts) machine.run_boot_script();
     machine.sync.emplace(machine, StepRollout{.prefix = kRolledPrefix,
                                               .stages = kRolloutStages,
                                               .soak = kRolloutSoak,
@@ -118,6 +54,7 @@ class StagedVersions final : public Feature {
   // The machine shuts down. On every second one, the sync's last step comes too late for its agent.
   void on_handing_over(Place place) override {
     if (!is_used_) return;
+    if (is_leaving_alone(place)) has_leave_failed_ = true;
     auto& sync = machines_.at(place).sync;
     if (!is_set_up(place)) sync.reset();  // it has never run, so it saves nothing
     if (!sync) return;
@@ -155,6 +92,8 @@ class StagedVersions final : public Feature {
       version.victims = rng.next();
       version.value += " on some";
     }
+    if (agents_.plan().tagged_versions && rng.chance(0.5)) version.base = present_version(fault.place);
+    if (version.base != nullptr) version.value += " for tagged";
     version.value += " " + std::to_string(versions_.size() - 1);
     agents_.say(fault.place, "rolls out: " + version.value);
     write(fault.place, std::move(version));
@@ -177,7 +116,8 @@ class StagedVersions final : public Feature {
     if (++seconds_ % kOperatorPauseSeconds != 0) return;
     for (std::size_t tries = 0; tries < agents_.cluster().size(); ++tries) {
       operator_at_ = (operator_at_ + 1) % agents_.cluster().size();
-      if (is_member(operator_at_)) return help(operator_at_, machines_.at(operator_at_).status);
+      const bool may_order = operator_at_ == 0 || !agents_.plan().one_deployer;
+      if (is_member(operator_at_) && may_order) return help(operator_at_, machines_.at(operator_at_).status);
     }
   }
 
@@ -208,9 +148,24 @@ class StagedVersions final : public Feature {
   bool has_sync(Place place) const { return place % 2 == 0 || place / 2 >= agents_.plan().without_sync; }
   bool is_member(Place place) const { return agents_.runs(place) && !agents_.node(place).info().has_left; }
 
+  // Even if a member starts in time to hear of the leave, nobody knows how this one's trial has ended.
+  bool is_leaving_alone(Place place) const {
+    const auto is_its_leave = [&](const Fault& fault) {
+      return fault.what == Fault::What::leave && fault.place == place && fault.at == agents_.clock();
+    };
+    return std::ranges::any_of(agents_.plan().faults, is_its_leave) &&
+           std::ranges::none_of(machines_, [this](const auto& entry) { return is_member(entry.first); });
+  }
+
+  // Null: this node has none.
+  const RolledVersion* present_version(Place place) const {
+    const auto entry = agents_.node(place).read(ReadKv{std::string(kRolledPrefix) + "conf"});
+    return entry ? &versions_.at(id_of_value(entry->value)) : nullptr;
+  }
+
   void write(Place place, RolledVersion version) {
     agents_.ask(place, WriteKv{{std::string(kRolledPrefix) + "conf", version.value}});
-    const std::string id = services::rollout::version_of({{"conf", version.value}});
+    const std::string id = id_of_value(version.value);
     versions_.emplace(id, std::move(version));
   }
 
@@ -282,7 +237,7 @@ class StagedVersions final : public Feature {
   void help(Place place, const Rollout& status) {
     using Action = ControlRollout::Action;
     if (!versions_.contains(status.version)) return;
-    if (status.state == Rollout::State::halted && versions_.at(status.version).flaw == Flaw::none)
+    if (status.state == Rollout::State::halted && versions_.at(status.version).is_flawless())
       return order(place, status, {kRolledPrefix, Action::resume});
     if (status.state != Rollout::State::blocked) return;
     for (const Member& member : agents_.node(place).members()) {

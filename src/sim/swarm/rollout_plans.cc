@@ -3,8 +3,49 @@
 #include <algorithm>
 
 namespace hearsay::sim {
+namespace {
 
 using std::chrono::seconds;
+
+constexpr Ingredient kOrderlyChurn[] = {{Fault::What::stop, 0.7, 4},
+                                        {Fault::What::leave, 0.6, 3},
+                                        {Fault::What::join_storm, 0.5, 3},
+                                        {Fault::What::mass_restart, 0.2, 1}};
+constexpr Ingredient kFleetAccidents[] = {{Fault::What::full_disk, 0.6, 3},
+                                          {Fault::What::restart, 0.3, 2},
+                                          {Fault::What::power_off, 0.3, 2},
+                                          {Fault::What::cut, 0.3, 2}};
+
+// Only n1, which has no sync, keeps running. The others return, or new machines come in their place.
+void scale_to_zero(base::Rng& rng, ClusterPlan& plan, Duration at) {
+  plan.without_sync = std::max<std::size_t>(plan.without_sync, 1);
+  const Duration pause = any_of(rng, seconds(10), seconds(90));
+  const bool are_replaced = rng.chance(0.5);
+  for (Place place = 0; place < plan.nodes; ++place) {
+    if (place == 1) continue;
+    Fault end{.what = are_replaced ? Fault::What::leave : Fault::What::stop, .place = place};
+    end.at = at + any_of(rng, Duration{}, seconds(8));
+    if (!are_replaced) end.lasts = pause;
+    plan.faults.push_back(end);
+  }
+  if (are_replaced)
+    plan.faults.push_back({.what = Fault::What::join_storm, .at = at + pause, .count = 1 + rng.bounded(4)});
+  if (rng.chance(0.5))
+    plan.faults.push_back({.what = Fault::What::rollout, .at = at + any_of(rng, Duration{}, pause), .place = 1});
+}
+
+// Without the deployer, nobody could write the records. So it may shut down, but it always returns.
+void keep_one_deployer(ClusterPlan& plan) {
+  plan.one_deployer = true;
+  std::erase_if(plan.faults, [](const Fault& fault) {
+    return fault.place == 0 && (fault.what == Fault::What::leave || is_for_ever(fault));
+  });
+  for (Fault& fault : plan.faults) {
+    if (fault.what == Fault::What::rollout || fault.what == Fault::What::deadly_rollout) fault.place = 0;
+  }
+}
+
+}  // namespace
 
 void add_rollouts(base::Rng& rng, ClusterPlan& plan, Moments& moments, Duration chaos, double deadly) {
   for (auto left = 1 + rng.bounded(4); left > 0; --left) {
@@ -72,6 +113,35 @@ ClusterPlan with_rack_restarting_in_turn(base::Rng rng, ClusterPlan plan) {
   choose_identities(plan);
   plan.thief = false;
   set_times(plan, end_of(cut));
+  return plan;
+}
+
+ClusterPlan with_autoscaled_fleet(base::Rng rng, ClusterPlan plan) {
+  constexpr Duration kLongest = seconds(50);
+  const bool has_accidents = rng.chance(0.4);
+  plan.voters = plan.services = 0;
+  plan.ephemeral = rng.chance(0.5) ? rng.bounded(plan.nodes) : 0;
+  plan.without_sync = rng.chance(0.3) ? 1 + rng.bounded(plan.nodes / 2) : 0;
+  plan.tagged_versions = rng.chance(0.4);
+  Moments moments(rng, kLongest);
+  add_ingredients(rng, plan, kOrderlyChurn, moments, kLongest);
+  if (has_accidents) {
+    add_ingredients(rng, plan, kFleetAccidents, moments, kLongest);
+  } else {
+    plan.network.loss = plan.network.corrupt = plan.network.refuse = plan.network.reset = plan.network.stall = 0;
+  }
+  if (rng.chance(0.2)) scale_to_zero(rng, plan, moments.pick());
+  add_rollouts(rng, plan, moments, end_of_faults(plan), has_accidents ? 0.3 : 0);
+  if (plan.config.family == Family::swim && rng.chance(0.3)) {
+    add_zones(plan, end_of_faults(plan));
+    if (!has_accidents)
+      std::erase_if(plan.faults, [](const Fault& fault) { return fault.what == Fault::What::cut; });
+  }
+  choose_identities(plan);
+  plan.thief = false;
+  if (plan.limited_roles && rng.chance(0.5)) keep_one_deployer(plan);
+  plan.boot_scripts = rng.chance(0.5);
+  set_times(plan, end_of_faults(plan));
   return plan;
 }
 

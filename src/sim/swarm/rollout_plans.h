@@ -16,5 +16,8 @@ ClusterPlan with_restarting_rack(base::Rng rng, ClusterPlan plan);
 // Less than half of the nodes are cut off, and restart or are wiped one after the other, often before they have
 // noticed the cut. Then they get a new version.
 ClusterPlan with_rack_restarting_in_turn(base::Rng rng, ClusterPlan plan);
+// Machines shut down, leave and come while versions are written, and some fleets are scaled to zero. Most of these
+// plans have no accident, so no operator helps, and no good version may be halted.
+ClusterPlan with_autoscaled_fleet(base::Rng rng, ClusterPlan plan);
 
 }  // namespace hearsay::sim

@@ -315,6 +315,7 @@ ClusterPlan all_swarm_plan(std::uint64_t seed) {
   choose_agents_and_network(rng, plan);
   if (seed % 30 == 1) return with_restarting_rack(rng, plan);
   if (seed % 60 == 32) return with_rack_restarting_in_turn(rng, plan);
+  if (seed % 60 >= 8 && seed % 60 <= 10) return with_autoscaled_fleet(rng, plan);
   if (seed % 60 == 48) plan.without_sync = 1 + rng.bounded(plan.nodes / 2);
   // In some plans members are away for longer than deletions are remembered.
   const bool is_long = rng.chance(0.2);
@@ -336,6 +337,15 @@ ClusterPlan all_swarm_plan(std::uint64_t seed) {
     chaos = std::max(chaos, fault.what == Fault::What::deadly_rollout ? end_of(fault) : chaos);
   set_times(plan, chaos);
   return plan;
+}
+
+ClusterPlan rollout_swarm_plan(std::uint64_t seed) {
+  base::Rng rng = base::Rng(seed).fork("fleet");
+  ClusterPlan plan;
+  plan.seed = seed;
+  plan.data_dirs = true;
+  choose_agents_and_network(rng, plan);
+  return with_autoscaled_fleet(rng, plan);
 }
 
 ClusterPlan swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, false); }

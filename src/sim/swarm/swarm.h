@@ -18,6 +18,8 @@ ClusterPlan with_zones(ClusterPlan plan);
 
 // A plan with data directories. The seed also chooses protocol and zones, and which features and faults there are.
 ClusterPlan all_swarm_plan(std::uint64_t seed);
+// Only one kind of those plans: versions are rolled out while machines come and go.
+ClusterPlan rollout_swarm_plan(std::uint64_t seed);
 
 // The longest time that this cluster may need after the last fault until all nodes agree.
 Duration quiet_time(const Config& config, std::size_t nodes);

@@ -48,6 +48,20 @@ TEST(Swarm, agents_with_all_features_keep_their_promises_and_agree_in_the_end) {
   }
 }
 
+TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
+  static constexpr std::pair<std::uint64_t, const char*> kFound[] = {
+      {306, "new machines took a version for the first, after the members that had halted another had left"},
+      {418, "a member that a version was not for passed unchecked, although its files had never worked"},
+      {970, "the only witness of two leaves restarted before the plan had them"},
+      {1526, "a member returned to a zone that had been shut down, and seemed to have died in its turn"},
+      {3114, "a member had left, started again alone, and took the turn that its old copy of the plan gave it"},
+  };
+  for (const auto& [seed, why] : kFound) {
+    for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
+      ADD_FAILURE() << "seed " << seed << ": " << what << ": " << why;
+  }
+}
+
 TEST(Swarm, its_plans_are_valid_and_have_every_fault_of_agents) {
   std::set<Fault::What> seen;
   for (std::uint64_t seed = 1; seed <= 2000; ++seed) {

@@ -1,0 +1,101 @@
+#include "sim/features/rolled_machine.h"
+
+#include <algorithm>
+
+#include "services/rollout/records.h"
+
+namespace hearsay::sim {
+namespace {
+
+constexpr Duration kHealthyAtFirst = std::chrono::seconds(1);  // with Flaw::turns_unhealthy
+constexpr const char* kNoRoom = "no space left on device";
+
+}  // namespace
+
+RolledVersion::Flaw RolledMachine::flaw() const {
+  return directory.present.empty() ? RolledVersion::Flaw::none : versions_.at(directory.present).flaw_at(place_);
+}
+
+bool RolledMachine::is_healthy() const {
+  return flaw() == RolledVersion::Flaw::none || agents_.cluster().elapsed() - since_ < kHealthyAtFirst;
+}
+
+void RolledMachine::run_boot_script() {
+  namespace rollout = services::rollout;
+  if (!has_fallback() || directory.present == directory.fallback) return;
+  const auto values = agents_.node(place_).read(ReadRolloutVersion{kRolledPrefix, std::string(kLastGoodVersion)});
+  const std::string good = values ? rollout::version_of(*values) : "";
+  const rollout::BootCourse course = rollout::boot_course(directory.memory, kRolledPrefix, good);
+  if (course == rollout::BootCourse::keep) keep_as_fallback();
+  if (course != rollout::BootCourse::go_back) return;
+  go_back();
+  static_cast<void>(save_memory(rollout::memory_after_going_back(directory.memory)));
+}
+
+bool RolledMachine::is_disk_full() const {
+  const Duration now = agents_.clock();
+  return std::ranges::any_of(agents_.plan().faults, [&](const Fault& fault) {
+    return fault.what == Fault::What::full_disk && fault.place == place_ && now > fault.at && now < end_of(fault);
+  });
+}
+
+bool RolledMachine::are_alike(const std::string& left, const std::string& right) const {
+  return versions_.contains(left) && versions_.contains(right) &&
+         &versions_.at(left).files_at(place_) == &versions_.at(right).files_at(place_);
+}
+
+Result<void> RolledMachine::save_memory(const std::string& memory) {
+  if (is_disk_full()) return fail(Errc::io, kNoRoom);
+  directory.memory = memory;
+  return {};
+}
+
+RolledMachine::Readiness RolledMachine::prepare(const std::string& version, const std::string& good) {
+  const bool is_excluded = version != good && are_alike(version, good);
+  if (is_excluded) excluded_from_ = version;
+  return {.is_excluded = is_excluded};
+}
+
+Result<RolledMachine::Applied> RolledMachine::apply(const std::string& version, bool /*is_trial*/) {
+  if (!agents_.node(place_).read(ReadRolloutVersion{kRolledPrefix, version}))
+    return fail(Errc::not_found, "its agent lacks the version");
+  if (!is_disk_full() || are_alike(version, directory.present)) return run(version);
+  unwritten_ = version;
+  return Applied::unchanged;
+}
+
+void RolledMachine::maybe_retry() {
+  if (!unwritten_.empty() && !is_disk_full()) run(std::string(unwritten_));
+}
+
+std::string RolledMachine::error() const {
+  if (!unwritten_.empty()) return kNoRoom;
+  const bool starts = flaw() == RolledVersion::Flaw::none || flaw() == RolledVersion::Flaw::turns_unhealthy;
+  return starts ? "" : "it does not start";
+}
+
+RolledMachine::Applied RolledMachine::run(const std::string& version) {
+  using services::rollout::kLocalVersion;
+  unwritten_.clear();
+  if (directory.present == version && is_running) return Applied::unchanged;
+  const bool has_the_files = are_alike(version, directory.present) && is_running;
+  directory.present = version;
+  if (has_the_files && version == excluded_from_) {
+    agents_.say(place_, "keeps its files for: " + versions_.at(version).value);
+    promises_.on_unaffected(place_, version);
+    return Applied::unchanged;
+  }
+  is_running = true;
+  if (!has_the_files) since_ = agents_.cluster().elapsed();
+  agents_.say(place_, "applies: " + versions_.at(version).value);
+  const auto before = !has_fallback()                       ? FilesBefore::none
+                      : directory.fallback == kLocalVersion ? FilesBefore::own
+                                                            : FilesBefore::version;
+  promises_.on_runs(place_, version == kLocalVersion ? "" : version, before);
+  if (flaw() == RolledVersion::Flaw::kills_machine &&
+      agents_.clock() < versions_.at(version).files_at(place_).deadly_until)
+    agents_.later(place_, {}, [this] { agents_.kill_machine(place_); });
+  return has_the_files ? Applied::unchanged : Applied::changed;
+}
+
+}  // namespace hearsay::sim

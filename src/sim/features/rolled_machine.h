@@ -1,0 +1,64 @@
+// A simulated server for rollouts: a directory, its sync, and a program that runs what is in the directory.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "services/rollout/follower.h"
+#include "sim/features/rollout_promises.h"
+
+namespace hearsay::sim {
+
+inline constexpr const char* kRolledPrefix = "web/";
+
+class RolledMachine final : public services::rollout::Machine {
+ public:
+  // `versions`: by their ids. It outlives this, as `promises` does.
+  RolledMachine(Agents& agents, Place place, const std::map<std::string, RolledVersion>& versions,
+                RolloutPromises& promises)
+      : agents_(agents), place_(place), versions_(versions), promises_(promises) {}
+
+  struct Directory {
+    std::string present{};
+    std::string fallback{};
+    std::string memory{};
+  };
+  Directory directory;
+  bool is_running = false;  // its program
+  bool is_barred = false;   // its agent has refused its last step, for lack of the permission
+  std::optional<services::rollout::Follower> sync;
+  Rollout status;  // that its agent has last shown
+
+  bool is_healthy() const;
+  // What `--once --last-good` does in the directory of a sync.
+  void run_boot_script();
+
+  bool has_files() const override { return !directory.present.empty(); }
+  Result<void> save_memory(const std::string& memory) override;
+  void log(const std::string& /*line*/) override {}
+  Readiness prepare(const std::string& version, const std::string& good) override;
+  Result<Applied> apply(const std::string& version, bool is_trial) override;
+  void maybe_retry() override;
+  std::string error() const override;
+  bool has_fallback() const override { return !directory.fallback.empty(); }
+  void keep_as_fallback() override { directory.fallback = directory.present; }
+  void go_back() override { run(directory.fallback); }
+
+ private:
+  RolledVersion::Flaw flaw() const;
+  bool is_disk_full() const;
+  // Whether two versions have the same files for this machine.
+  bool are_alike(const std::string& left, const std::string& right) const;
+  Applied run(const std::string& version);
+
+  Agents& agents_;
+  const Place place_;
+  const std::map<std::string, RolledVersion>& versions_;
+  RolloutPromises& promises_;
+  Duration since_{};
+  std::string excluded_from_;  // a version that changed nothing here when it was rolled out
+  std::string unwritten_;      // a version for which the disk had no room
+};
+
+}  // namespace hearsay::sim
