@@ -74,6 +74,4 @@ def make_group(network_cluster, request):
 def fleet(request):
     made = Fleet(request.getfixturevalue(getattr(request, "param", "cluster")))
     yield made
-    for process in made.processes:
-        process.terminate()
-        process.wait()
+    made.end_processes()

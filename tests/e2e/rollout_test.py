@@ -14,6 +14,7 @@ import pytest
 
 from support import foreign
 from support.cluster import HEARSAY, wait_until
+from support.disks import fill, small_disk_for
 from support.fleet import FAILS_IF_BAD, has, names_up, rollout, run, seen
 
 NGINX_CONF = """pid nginx.pid; master_process on; events {}
@@ -393,6 +394,29 @@ def test_a_sync_goes_back_without_its_agent_and_without_room_on_its_disk(fleet):
     wait_until("it tries nothing that it cannot save", lambda: rollout(one).get("cause") == "member_stuck", 60)
     assert one.info()["node"]["rollouts"]["blocked_member_stuck"] == 1
     assert "2" not in seen(one)
+
+
+@pytest.fixture
+def disk(fleet):
+    for path in small_disk_for(fleet.cluster, "8m"):
+        yield path
+        fleet.end_processes()
+
+
+def test_an_agent_with_a_full_disk_records_an_abort(fleet, disk):
+    one = fleet.add(home=disk)
+    run(one, "kv put web/conf 1")
+    fleet.sync(one, soak="1h")
+    wait_until("the first version is done", lambda: one.json("rollout", "status")["rollouts"][:1] and rollout(one)["state"] == "done")
+    run(one, "kv put web/conf 2")
+    wait_until("it is being watched", lambda: has(one) == "2" and rollout(one)["members"][0]["state"] == "soaking")
+    fill(disk)
+    assert "No space left" in run(one, "kv put web/conf " + "x" * 100_000, 1), "other writes do not get the reserve"
+    run(one, "rollout abort web")
+    wait_until("it has gone back", lambda: has(one) == "1")
+    one.kill()
+    one.start()
+    wait_until("the abort has outlasted the crash", lambda: rollout(one)["state"] == "aborted")
 
 
 def test_an_unfinished_rollout_stays_in_sight_when_its_ephemeral_members_are_gone(fleet):

@@ -4,11 +4,11 @@ import subprocess
 import pytest
 
 
-def small_disk_for(cluster):
-    """A file system of 1 MiB that exists until the generator ends."""
+def small_disk_for(cluster, size="1m"):
+    """A file system that exists until the generator ends."""
     disk = cluster.directory / "disk"
     disk.mkdir()
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m,mode=755", "tmpfs", str(disk)], check=True)
+    subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size},mode=755", "tmpfs", str(disk)], check=True)
     yield disk
     for agent in cluster.agents:
         if agent.is_running():

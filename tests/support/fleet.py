@@ -33,10 +33,10 @@ class Fleet:
     def __init__(self, cluster):
         self.cluster, self.processes = cluster, []
 
-    def add(self, *flags):
+    def add(self, *flags, home=None):
         name = f"n{len(self.cluster.agents) + 1}"
-        home = self.cluster.directory / f"home-{name}"
-        home.mkdir()
+        home = home or self.cluster.directory / f"home-{name}"
+        home.mkdir(exist_ok=True)
         seeds = [word for other in self.cluster.agents[:3] for word in ("--join", other.address)]
         one = self.cluster.hearsay(name, "--data-dir", home / "data", *seeds, *flags, profile="lan").start()
         one.home = home
@@ -45,6 +45,11 @@ class Fleet:
     def start(self, one, *words, **variables):
         self.processes.append(subprocess.Popen([*one.prefix, HEARSAY, *words], env=one.environment() | variables))
         return self.processes[-1]
+
+    def end_processes(self):
+        for process in self.processes:
+            process.terminate()
+            process.wait()
 
     def sync(self, one, *flags, kind="kv", then=FAILS_IF_BAD, soak="1s", stages="1,50%"):
         one.sync = self.start(one, kind, "sync", one.home / "web", "--prefix", "web/", "--stages", stages, "--soak", soak, "--then", then, *flags)

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "hearsay/rollouts.h"
 #include "runtime/disk/file.h"
 #include "runtime/disk/json.h"
 #include "runtime/disk/kv_connection.h"
@@ -170,6 +171,12 @@ std::vector<KnownKv::Later> later_in(std::string_view text) {
   std::vector<KnownKv::Later> all;
   for (std::size_t i = 0; i + 1 < numbers.size(); i += 2) all.push_back({numbers[i], numbers[i + 1]});
   return all;
+}
+
+// See docs/protocol/rollouts.md. The end of the prefix is the first place with three slashes.
+bool is_halt_of_rollout(const KeptKv& entry) {
+  return entry.value && is_rollout_key(entry.key) &&
+         std::string_view(entry.key).substr(entry.key.find("///")).starts_with("///halt/");
 }
 
 // The path as a URI that tells SQLite that nobody changes the file.
@@ -552,6 +559,16 @@ Result<void> KvFile::open_to_write() {
 }
 
 Result<void> KvFile::write(const KvToKeep& what) {
+  auto written = write_once(what);
+  const bool may_use_reserve = !written && std::ranges::any_of(what.entries, is_halt_of_rollout);
+  while (may_use_reserve && !written && written.error().code == Errc::io && reserve_.release_part())
+    written = write_once(what);
+  has_rollouts_ = has_rollouts_ || std::ranges::any_of(what.entries, is_rollout_key, &KeptKv::key);
+  if (written && has_rollouts_) reserve_.maybe_fill();
+  return written;
+}
+
+Result<void> KvFile::write_once(const KvToKeep& what) {
   if (writer_ == nullptr) {
     if (auto opened = open_to_write(); !opened) return opened;
   }

@@ -6,6 +6,9 @@
 // and the entries are counted.
 //
 // The file is made when there is something to save. On a full or read-only disk it can still be read.
+//
+// A bad version may fill the disk, and its rollout must then still be halted or aborted. So a store with rollouts
+// has a reserve beside it, which only such a write may use.
 #pragma once
 
 #include <memory>
@@ -16,6 +19,7 @@
 
 #include "hearsay/kv.h"
 #include "hearsay/result.h"
+#include "runtime/disk/reserve.h"
 
 namespace hearsay::disk {
 
@@ -50,6 +54,7 @@ class KvFile {
   Result<Pieces> read();
   Result<Pieces> read(const Connection& file);
   Result<void> open_to_write();
+  Result<void> write_once(const KvToKeep& what);
   void look_at_log();
   Failure<Error> damaged(const std::string& how) const;
   Failure<Error> changed_by_others() const;
@@ -57,6 +62,8 @@ class KvFile {
 
   const std::string path_;
   const std::string setting_;
+  Reserve reserve_{path_ + "-reserve"};
+  bool has_rollouts_ = false;
   bool is_new_ = true;
   std::int64_t entries_ = 0;        // how many load() has found
   std::unique_ptr<Writer> writer_;  // null: nothing was saved yet, or the file could not be written
