@@ -361,7 +361,8 @@ def test_leaves_block_nothing_if_their_only_witness_has_restarted(fleet):
         one.start()
     fleet.sync(server)
     wait_until("it takes part", lambda: server.name in names_up(server))
-    assert "done: 1 member has" in run(server, "kv put web/conf 3 --wait applied --timeout 60s")
+    # After so short a run, its saved list does not count as whole. So it first gives its saved peers 30 s to return.
+    assert "done: 1 member has" in run(server, "kv put web/conf 3 --wait applied --timeout 100s")
 
 
 def test_a_shutdown_in_the_middle_of_a_trial_neither_halts_nor_blocks(fleet):
@@ -392,7 +393,7 @@ def test_a_sync_goes_back_without_its_agent_and_without_room_on_its_disk(fleet):
     one.start()
     run(one, "kv put web/conf 2")
     wait_until("it tries nothing that it cannot save", lambda: rollout(one).get("cause") == "member_stuck", 60)
-    assert one.info()["node"]["rollouts"]["blocked_member_stuck"] == 1
+    wait_until("the metric says so", lambda: one.info()["node"]["rollouts"]["blocked_member_stuck"] == 1)
     assert "2" not in seen(one)
 
 

@@ -79,6 +79,8 @@ struct Facts {
   bool knows_fleet = true;
   bool misses_members = false;        // by its own count, and not only by that of a member that it has joined
   std::vector<std::string> missed{};  // until then: those members, as far as they have been declared failed
+  // One reason to miss members: it has left during this rollout, and has met only new members since its start.
+  bool may_have_outdated_plan = false;
   std::set<std::string> former{};  // they count as down, although they have no report here (former_participants.h)
   // Report::started of members that this node has seen leave, long enough ago for their syncs to have gone back.
   std::map<std::string, std::uint64_t> left_runs{};

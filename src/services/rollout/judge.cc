@@ -305,6 +305,7 @@ class Judge {
 
   bool is_isolated() const { return !facts_.knows_fleet && !run_.orders.is_at_once; }
   void describe_isolation() {
+    if (facts_.may_have_outdated_plan) return describe_outdated_plan();
     if (!facts_.misses_members) {
       const auto misses = [](const auto& entry) { return entry.second.report.misses_members; };
       const auto found = std::ranges::find_if(facts_.members, misses);
@@ -317,6 +318,19 @@ class Judge {
     block(Cause::too_few_members,
           "since its start, this agent misses half of its cluster or more" + names +
               "; it may be cut off, so use `hearsay rollout skip` only for members that are gone");
+  }
+
+  void describe_outdated_plan() {
+    const Plan& plan = facts_.present.plan.value();
+    std::vector<std::string> missing = plan.order;
+    missing.insert(missing.end(), plan.absent.begin(), plan.absent.end());
+    std::erase_if(missing, [this](const std::string& name) { return facts_.member(name).is_up(); });
+    const std::string way_out =
+        missing.empty() ? "if there are none, `hearsay rollout resume --all` continues"
+                        : "use `hearsay rollout skip` only for those that are gone (" + base::listed(missing) + ")";
+    block(Cause::too_few_members,
+          "this agent left during the rollout, and others may have continued it, but it has not found them; " +
+              way_out);
   }
 
   // Otherwise writing the last good values would end the alert, and leave a broken machine behind.

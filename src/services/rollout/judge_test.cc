@@ -66,6 +66,24 @@ TEST_F(RolloutJudge, a_node_that_misses_most_members_takes_no_version_for_the_fi
   EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::too_few_members);
 }
 
+TEST_F(RolloutJudge, a_node_that_has_left_during_the_rollout_says_so_and_names_whom_it_waits_for) {
+  facts.knows_fleet = false;
+  facts.misses_members = facts.may_have_outdated_plan = true;
+  EXPECT_NE(verdict().rollout.reason.find("resume --all"), std::string::npos);
+  set("bc", Presence::down);
+  EXPECT_TRUE(verdict().rollout.reason.starts_with("this agent left during the rollout"));
+  EXPECT_TRUE(verdict().rollout.reason.ends_with("(b, c)"));
+}
+
+TEST_F(RolloutJudge, a_failure_with_the_last_good_version_stays_in_sight_beside_a_newer_version) {
+  Report& late = facts.members.at("f").report;
+  late.trial = facts.good.trial();
+  late.phase = Phase::failed;
+  late.note = "web is critical";
+  EXPECT_EQ(with_member_rows(facts, verdict()).members.back().note,
+            "it has failed with the last good version: web is critical");
+}
+
 TEST_F(RolloutJudge, the_only_witness_of_a_death_is_still_believed_when_it_has_shut_down) {
   facts.members.at("b").report.lost = "a";
   set("b", Presence::departed);

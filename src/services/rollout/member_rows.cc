@@ -32,7 +32,8 @@ MemberState reported_state(const Facts& facts, const Participant& member, bool i
   return report.has.empty() && report.phase == Phase::waiting ? MemberState::applying : MemberState::waiting;
 }
 
-std::string note_of(const Participant& member, const Run& run) {
+std::string note_of(const Facts& facts, const Participant& member) {
+  const Run& run = facts.shown();
   const Report& report = member.report;
   if (member.is_barred) return "its role does not allow it to take part";
   if (!member.is_known()) return "it has no sync, is down, or was removed or revoked";
@@ -40,7 +41,9 @@ std::string note_of(const Participant& member, const Run& run) {
   const std::string failure = has_failed ? "; before: " + report.note : "";
   if (member.presence == Presence::departed) return "it has left or shut down" + failure;
   if (report.is_stopped) return "its sync does not run" + failure;
-  if (report.phase == Phase::failed && !has_failed) return "";  // that was another version
+  if (!has_failed && member.phase_in(facts.good.trial()) == Phase::failed)
+    return "it has failed with the last good version: " + report.note;
+  if (!has_failed && report.phase == Phase::failed) return "";  // that version is over
   const bool tries_another = is_trying(report.phase) && !report.tried.empty() && report.tried != run.version;
   if (member.is_up() && tries_another && report.note.empty()) return "it is still busy with another version";
   return report.note;
@@ -50,7 +53,7 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
   const Run& run = facts.shown();
   const Participant& member = facts.member(name);
   const auto is_this = [&](const std::string& version) { return !version.empty() && version == run.version; };
-  Rollout::Member row{.name = name, .stage = stage, .version = member.report.has, .note = note_of(member, run)};
+  Rollout::Member row{.name = name, .stage = stage, .version = member.report.has, .note = note_of(facts, member)};
   row.has_tried = is_this(member.report.tried) || is_this(member.report.has) || member.wiped_in == run.trial();
   row.is_on_trial =
       member.is_up() && is_trying(member.report.phase) && member.report.fallback != member.report.tried;

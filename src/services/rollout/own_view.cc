@@ -197,16 +197,20 @@ bool is_seen(const table::MemberTable& members, const std::string& name) {
 
 void OwnView::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
   facts.missed.clear();
-  facts.misses_members = false;
+  facts.misses_members = facts.may_have_outdated_plan = false;
   if (knows_fleet_) return;
   facts.missed = missed_members(context, facts);
-  if (facts.has_whole_saved_list) {
-    std::erase_if(facts.missed, [&](const std::string& name) { return !facts.former.contains(name); });
-  }
+  std::erase_if(facts.missed, [&](const std::string& name) {
+    // The saved peers still have members that left while this node was down.
+    const bool is_only_saved = context.members.row(context.members.find(name)).incarnation == 0;
+    const bool has_left = is_only_saved && former_->has_left_lately(name);
+    return (facts.has_whole_saved_list || has_left) && !facts.former.contains(name);
+  });
+  facts.may_have_outdated_plan = may_follow_outdated_plan(context, facts);
   facts.misses_members =
       (!facts.has_whole_saved_list && knows_whom_it_misses(context, facts) && !sees_most_members(context, facts)) ||
       !sees_most_participants(context, facts) || is_expected_elsewhere(context, facts) ||
-      may_follow_outdated_plan(context, facts);
+      facts.may_have_outdated_plan;
   for (const std::string& name : facts.former) {
     if (!context.members.find(name).valid()) facts.missed.push_back(name);
   }

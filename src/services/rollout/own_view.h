@@ -3,6 +3,7 @@
 #pragma once
 
 #include "services/rollout/facts.h"
+#include "services/rollout/former_participants.h"
 #include "services/service.h"
 
 namespace hearsay::services::rollout {
@@ -16,12 +17,15 @@ bool is_seen(const table::MemberTable& members, const std::string& name);
 // Keeps the facts about whom this node misses, such as Facts::is_in_minority, knows_fleet and unheard.
 class OwnView {
  public:
+  explicit OwnView(const FormerParticipants& former) : former_(&former) {}
+
   // REQUIRES: Facts::members and Facts::former are up to date.
   void refresh(const Context& context, Facts& facts);
 
  private:
   void judge_knowledge_of_fleet(const Context& context, Facts& facts);
 
+  const FormerParticipants* former_;
   bool knows_fleet_ = false;
   Time reports_due_{};  // of the members that it has missed since its start
 };

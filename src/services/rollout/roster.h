@@ -17,7 +17,7 @@ namespace hearsay::services::rollout {
 // Keeps Facts::members and Facts::former.
 class Roster {
  public:
-  explicit Roster(FormerParticipants& former) : former_(&former) {}
+  explicit Roster(FormerParticipants& former) : former_(&former), view_(former) {}
 
   // None: the member publishes none any more.
   void on_report(const Context& context, Facts& facts, const std::string& name, std::optional<Report> report);

@@ -202,6 +202,25 @@ TEST_F(RolloutRoster, members_that_a_whole_saved_list_lacks_are_not_missed) {
   }
 }
 
+TEST_F(RolloutRoster, saved_peers_that_a_witness_has_seen_leave_are_not_missed_even_without_a_whole_list) {
+  config.first_incarnation = Incarnation{17};
+  former.resume({{"web/", "n2", now().wall}, {"web/", "n3", now().wall}}, now().wall);
+  for (std::uint8_t last = 2; last <= 3; ++last) {
+    const std::string name = "n" + std::to_string(last);
+    table::Claim saved{alive(name, 0, last), {}};
+    saved.kind = table::Claim::Kind::missed;
+    table->apply(now(), saved);
+  }
+  former.note_leave("n2");
+  former.note_leave("n3");
+  roster.refresh(context(), facts);
+  EXPECT_FALSE(facts.knows_fleet) << "those leaves may be older than the list";
+  former.forget("n2");
+  former.forget("n3");
+  roster.refresh(context(), facts);
+  EXPECT_TRUE(facts.knows_fleet);
+}
+
 TEST_F(RolloutRoster, a_node_without_records_is_no_new_cluster_while_an_unknown_member_probes_it) {
   facts.good = {};
   table->arrival().unknown_prober = "n2";
