@@ -1,4 +1,4 @@
-// The messages of rollouts (departures.h and census.h in services/rollout).
+// The messages of rollouts (departures.h, census.h and missed_ends.h in services/rollout).
 #pragma once
 
 #include <string_view>
@@ -39,11 +39,30 @@ struct RolloutCensus {
   std::vector<Member> members{};
 };
 
+// 74, on a stream: "which of these participants have ended in order?" The answer has only those. The key (with its
+// length u8 first), count u16, and for each member its name (likewise), run u64, seconds u32, and flags u8: 1 for
+// `has_left`, 2 for `is_announced`.
+struct RolloutEnds {
+  static constexpr std::size_t kMembersMax = 20'000;
+  // A request has only the names.
+  struct Member {
+    std::string_view name;
+    std::uint64_t run = 0;  // `started` in its last report
+    std::uint32_t seconds_ago = 0;
+    bool has_left = false;      // false: it has shut down, or lost its permission
+    bool is_announced = false;  // by the member itself
+  };
+  std::string_view key;  // as in RolloutCensus
+  std::vector<Member> members{};
+};
+
 // Writes the whole user message, including memberlist's type byte.
 void encode(ByteWriter& out, const RolloutDepartures& message);
 void encode(ByteWriter& out, const RolloutCensus& message);
+void encode(ByteWriter& out, const RolloutEnds& message);
 // The payload without kHearsayUserType and HearsayType. Appended fields are ignored. Errors: truncated, malformed.
 Decoded<RolloutDepartures> decode_rollout_departures(ByteView body);
 Decoded<RolloutCensus> decode_rollout_census(ByteView body);
+Decoded<RolloutEnds> decode_rollout_ends(ByteView body);
 
 }  // namespace hearsay::wire

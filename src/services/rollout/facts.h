@@ -20,6 +20,16 @@ enum class Presence : std::uint8_t {
   departed,  // it has said itself that it leaves or shuts down; or it runs, and is barred
 };
 
+// How a member's run has ended, if that was no crash.
+struct OrderlyEnd {
+  std::uint64_t run = 0;  // Report::started
+  Duration ago{};
+  bool has_left = false;  // false: it has shut down, or lost its permission
+  // The member has said so itself. Otherwise this is what some node has concluded, which another one that knows
+  // more must not believe.
+  bool is_announced = false;
+};
+
 struct Participant {
   Presence presence = Presence::down;
   Duration absent_for{};  // since it was last up
@@ -35,6 +45,8 @@ struct Participant {
   bool is_ephemeral = false;
   bool was_wiped_in_late_turn = false;
   std::uint64_t known_since_start = 0;  // Report::started of the first report that this node has got
+  // It has departed. Without a report, this node knows that from its saved leaves, or from another node.
+  std::optional<OrderlyEnd> end{};
 
   bool is_up() const { return presence == Presence::up; }
   bool may_be_up() const { return is_up() || presence == Presence::unsure; }
@@ -82,8 +94,6 @@ struct Facts {
   // One reason to miss members: it has left during this rollout, and has met only new members since its start.
   bool may_have_outdated_plan = false;
   std::set<std::string> former{};  // they count as down, although they have no report here (former_participants.h)
-  // Report::started of members that this node has seen leave, long enough ago for their syncs to have gone back.
-  std::map<std::string, std::uint64_t> left_runs{};
   bool has_saved_list = false;
   bool has_whole_saved_list = false;  // see FormerParticipants::was_whole
   bool has_census = false;            // a participant that knows the fleet has listed it (census.h)

@@ -55,9 +55,11 @@ void FormerParticipants::forget_leave(const std::string& name) {
   for (auto& [prefix, leaves] : leaves_) leaves.erase(name);
 }
 
-FormerParticipants::Leaves FormerParticipants::leaves_of(const std::string& prefix) const {
-  const auto found = leaves_.find(prefix);
-  return found == leaves_.end() ? Leaves{} : found->second;
+std::optional<FormerParticipants::Leave> FormerParticipants::leave_of(const std::string& prefix,
+                                                                      const std::string& name) const {
+  const auto leaves = leaves_.find(prefix);
+  if (leaves == leaves_.end() || !leaves->second.contains(name)) return std::nullopt;
+  return leaves->second.at(name);
 }
 
 std::vector<RolloutParticipant> FormerParticipants::saved_leaves(WallTime now) const {

@@ -8,6 +8,7 @@
 
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -22,13 +23,12 @@ using LastUpStep = std::chrono::duration<std::int64_t, std::ratio<600>>;
 class FormerParticipants {
  public:
   using LastUp = std::map<std::string, WallTime>;  // by name
-  // A participant's own leave, as this node has seen it. It is saved too, because all that have seen it may restart
+  // A participant's own leave, as far as this node knows. It is saved too, because all that know of it may restart
   // before the others return, or before the plan has it.
   struct Leave {
     WallTime at{};
     std::uint64_t run = 0;  // Report::started
   };
-  using Leaves = std::map<std::string, Leave>;  // by name
 
   void resume(const std::vector<RolloutParticipant>& saved, WallTime now);
   bool has_resumed(const std::string& prefix) const { return resumed_.contains(prefix); }
@@ -43,7 +43,7 @@ class FormerParticipants {
   const std::deque<std::string>& left_lately() const { return left_lately_; }
   void remember_leave(const std::string& prefix, const std::string& name, Leave leave);
   void forget_leave(const std::string& name);
-  Leaves leaves_of(const std::string& prefix) const;
+  std::optional<Leave> leave_of(const std::string& prefix, const std::string& name) const;
   std::vector<RolloutParticipant> saved_leaves(WallTime now) const;
   // Forgets those that have been absent for too long to count.
   void expire(WallTime now);
@@ -51,6 +51,8 @@ class FormerParticipants {
   std::vector<RolloutParticipant> counted(WallTime now) const;
 
  private:
+  using Leaves = std::map<std::string, Leave>;  // by name
+
   std::map<std::string, LastUp> by_prefix_;
   std::map<std::string, Leaves> leaves_;  // by prefix
   std::set<std::string> resumed_;

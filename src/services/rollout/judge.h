@@ -36,9 +36,8 @@ struct Verdict {
   // The record that the store lacks.
   enum class Due : std::uint8_t { nothing, plan, halt, good };
   Due due = Due::nothing;
-  End failure{};                          // for Due::halt
-  std::string lost{};                     // a member that this node has seen fall silent during its turn
-  std::vector<std::string> departures{};  // for members to confirm, if Due::plan is overdue (plan.h)
+  End failure{};       // for Due::halt
+  std::string lost{};  // a member that this node has seen fall silent during its turn
 };
 
 struct Verdicts {

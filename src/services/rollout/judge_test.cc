@@ -249,18 +249,6 @@ TEST_F(RolloutJudge, replaced_members_leave_the_plan_only_on_the_side_that_runs_
   EXPECT_EQ(revise_plan(facts).absent, std::set<std::string>{"e"}) << "a node that has missed it must not undo it";
 }
 
-TEST_F(RolloutJudge, a_writer_that_has_missed_a_leave_believes_a_member_that_has_seen_it) {
-  set("a", Presence::departed);
-  const std::vector<std::string> departures = unrecorded_departures(facts);
-  facts.members["a"] = {};
-  EXPECT_EQ(revise_plan(facts).order.front(), "a");
-  facts.members.at("b").report.confirms = departures;
-  EXPECT_EQ(revise_plan(facts).order.front(), "b");
-  EXPECT_TRUE(unrecorded_departures(facts).empty());
-  facts.present.plan->started["a"] = 2;
-  EXPECT_EQ(revise_plan(facts).order.front(), "a") << "that was an earlier run";
-}
-
 TEST_F(RolloutJudge, a_stage_that_is_the_last_only_because_members_are_absent_has_a_witness) {
   facts.present.plan = Plan{"new", "1,3", {"a", "b", "c"}};
   set("a", Phase::passed);
@@ -324,15 +312,6 @@ TEST_F(RolloutJudge, members_that_a_version_is_not_for_open_no_stage_for_late_on
   }
   set("bc", Phase::passed);
   EXPECT_EQ(allowed(), "d");
-}
-
-TEST_F(RolloutJudge, a_saved_leave_frees_the_place_of_that_run_and_of_no_later_one) {
-  facts.members.at("a") = {};
-  facts.present.plan->started["a"] = 7;
-  facts.left_runs["a"] = 6;
-  EXPECT_TRUE(revise_plan(facts).gone.empty());
-  facts.left_runs["a"] = 7;
-  EXPECT_EQ(revise_plan(facts).gone, std::set<std::string>{"a"});
 }
 
 TEST_F(RolloutJudge, a_scale_in_that_takes_the_member_that_has_passed_is_not_blamed_on_the_version) {

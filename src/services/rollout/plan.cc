@@ -9,29 +9,6 @@ namespace {
 
 // Keeps the plan of a very large fleet within the size of a value.
 constexpr std::size_t kStartsNotedMax = 2000;
-// In one report. The others follow when these are recorded.
-constexpr std::size_t kDeparturesReportedMax = 32;
-
-// It names the planned run, so that it says nothing about a later one.
-std::string departure_id(const Run& run, const std::string& name) {
-  const auto& started = run.plan.value().started;
-  return id_of({"departed", run.trial(), name, std::to_string(started.contains(name) ? started.at(name) : 0)});
-}
-
-// This node has seen the planned run of the member leave, or a later one. It may have restarted since.
-bool has_seen_leave(const Facts& facts, const std::string& name) {
-  const auto& started = facts.present.plan.value().started;
-  const auto left = facts.left_runs.find(name);
-  return left != facts.left_runs.end() && (!started.contains(name) || left->second >= started.at(name));
-}
-
-std::set<std::string> all_confirmations(const Facts& facts) {
-  std::set<std::string> all;
-  for (const auto& [name, member] : facts.members) {
-    if (member.is_up()) all.insert(member.report.confirms.begin(), member.report.confirms.end());
-  }
-  return all;
-}
 
 void append_member(Plan& plan, const std::string& name, const Participant& member) {
   plan.order.push_back(name);
@@ -67,9 +44,10 @@ class Revision {
   }
 
  private:
+  // Without its report, this node cannot tell whether the member had begun, so it gives it the time to go back.
   bool has_departed_unseen(const std::string& name) const {
-    return !facts_.member(name).is_known() &&
-           (has_seen_leave(facts_, name) || confirmations_.contains(departure_id(facts_.present, name)));
+    const Participant& member = facts_.member(name);
+    return !member.is_known() && member.end && member.end->ago >= kAbsentWait;
   }
 
   bool maybe_drop(std::size_t place) {
@@ -212,7 +190,6 @@ class Revision {
   const bool knows_the_stage_ =
       std::all_of(queue_.order.begin(), queue_.order.begin() + static_cast<std::ptrdiff_t>(queue_.open()),
                   [this](const std::string& name) { return facts_.member(name).is_known(); });
-  const std::set<std::string> confirmations_ = all_confirmations(facts_);
   Plan plan_ = facts_.present.plan.value();
   const bool would_witness_know_ = would_witness_know();
 };
@@ -245,17 +222,5 @@ Plan make_plan(const Facts& facts) {
 }
 
 Plan revise_plan(const Facts& facts, const Queue& queue) { return Revision(facts, queue).make(); }
-
-std::vector<std::string> unrecorded_departures(const Facts& facts) {
-  std::vector<std::string> ids;
-  const Plan revised = revise_plan(facts);
-  for (const std::string& name : revised.gone) {
-    // Only its own observations, or two members would tell each other for ever.
-    const bool is_own = facts.member(name).is_known() || has_seen_leave(facts, name);
-    if (facts.present.plan.value().gone.contains(name) || !is_own) continue;
-    if (ids.size() < kDeparturesReportedMax) ids.push_back(departure_id(facts.present, name));
-  }
-  return ids;
-}
 
 }  // namespace hearsay::services::rollout

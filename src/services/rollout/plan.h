@@ -16,8 +16,5 @@ Plan make_plan(const Facts& facts);
 // The plan as it should be now. REQUIRES: there is one, and `queue` is its planned_queue().
 Plan revise_plan(const Facts& facts, const Queue& queue);
 inline Plan revise_plan(const Facts& facts) { return revise_plan(facts, planned_queue(facts)); }
-// The orderly ends that the plan lacks, for Report::confirms. The only node that may write the plan may have been
-// restarting when they happened. REQUIRES: there is a plan.
-std::vector<std::string> unrecorded_departures(const Facts& facts);
 
 }  // namespace hearsay::services::rollout

@@ -72,7 +72,7 @@ struct Report {
   std::vector<std::string> unheard{};   // ... and Facts::own_unheard
   std::string lost{};                   // a member that went down during this trial, or has failed
   std::string failure{};                // what that one has reported, until the halt is recorded
-  std::vector<std::string> confirms{};  // Verdict::stage_id, announcements and departures
+  std::vector<std::string> confirms{};  // Verdict::stage_id and announcements
 
   bool is_resumed() const { return resumed_from != 0; }
   std::uint64_t first_start() const { return is_resumed() ? resumed_from : started; }

@@ -72,6 +72,11 @@ bool has_missed_return(const Facts& facts, const std::string& name, const Partic
   return noted != plan->started.end() && noted->second > member.report.started;
 }
 
+bool is_of_earlier_run(const Facts& facts, const std::string& name, const OrderlyEnd& end) {
+  const auto& plan = facts.present.plan;
+  return plan && plan->started.contains(name) && end.run < plan->started.at(name);
+}
+
 // A new machine has had no turn, so only its first start tells it from its successor. Release 0.4 reports neither.
 bool has_lost_disk(const Report& before, const Report& after) {
   if (after.format < kReportFormat) return false;
@@ -134,7 +139,9 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
 void Roster::on_outcome(const Context& context, Facts& facts, const component::Outcome& outcome) {
   const auto found = facts.members.find(std::string(context.members.name(outcome.member)));
   if (found == facts.members.end()) return;
-  seen_[found->first].leave.on_outcome(outcome);
+  Seen& seen = seen_[found->first];
+  seen.leave.on_outcome(outcome);
+  if (outcome.after == Status::alive) seen.told_end.reset();
   observe(context, facts, found->first, found->second);
 }
 
@@ -154,6 +161,7 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
                         !has_lost_address(context, id);
 
   const Sighting sighting{id, status, is_there};
+  seen.there_since = is_there ? std::min(seen.there_since, now) : kNever;
   if (id.valid()) note_restart_or_farewell(context, sighting, member, seen);
   const Time absent_since = std::min(seen.absent_since, now);
   Presence presence = presence_of(members, sighting, member, seen, now - absent_since);
@@ -196,12 +204,29 @@ void Roster::note_restart_or_farewell(const Context& context, const Sighting& si
   const bool leaves = is_own_leave && member.is_known() && !is_later_run;
   // Any other member would have reported its crash in that later run.
   const bool may_hide_crash = member.is_barred && is_later_run;
-  const bool says_farewell = leaves || (members.has_said_farewell(sighting.id) && !may_hide_crash);
-  if (says_farewell) seen.farewell_in = row.incarnation;
+  const bool shuts_down = members.has_said_farewell(sighting.id) && !may_hide_crash;
+  if (leaves || shuts_down) return note_farewell(seen, member, row.incarnation, shuts_down);
   // Reports of a later run may come through others while its zone is cut off from this node.
   const bool has_reported_again = row.incarnation > seen.farewell_in && !seen.has_ended_in_order;
-  seen.has_said_farewell = says_farewell || (seen.has_said_farewell && !sighting.is_there && !has_reported_again);
+  if (has_reported_again || is_back_from_farewell(context.now.steady, member, seen)) seen.has_said_farewell = false;
   seen.has_ended_in_order = seen.has_ended_in_order || seen.has_said_farewell;
+}
+
+void Roster::note_farewell(Seen& seen, const Participant& member, std::uint32_t incarnation, bool is_announced) {
+  if (!seen.has_said_farewell) seen.farewell_run = member.report.started;
+  seen.is_farewell_announced = is_announced || (seen.has_said_farewell && seen.is_farewell_announced);
+  seen.has_said_farewell = seen.has_ended_in_order = true;
+  seen.farewell_in = incarnation;
+}
+
+// A member may return, and shut down again before it has found anybody to tell. Meanwhile the others have only the
+// report from before its farewell, by which it would be in the middle of its trial.
+bool Roster::is_back_from_farewell(Time now, const Participant& member, const Seen& seen) {
+  if (seen.there_since == kNever) return false;
+  const Report& report = member.report;
+  const bool may_be_old_report =
+      report.started != 0 && report.started == seen.farewell_run && has_begun(report.phase);
+  return !may_be_old_report || now - seen.there_since >= kReportWait;
 }
 
 // The first rule that applies decides. An orderly end comes first, because it must not be blamed on the version.
@@ -254,18 +279,67 @@ void Roster::update_former(const Context& context, Facts& facts) {
   }
 }
 
-void Roster::update_leaves(const Context& context, Facts& facts) {
-  const FormerParticipants::Leaves remembered = former_->leaves_of(facts.prefix);
-  facts.left_runs.clear();
-  for (const auto& [name, leave] : remembered) {
-    if (context.now.wall - leave.at >= kAbsentWait) facts.left_runs.emplace(name, leave.run);
+void Roster::on_told_end(const Context& context, Facts& facts, const std::string& name, const OrderlyEnd& end) {
+  const auto found = facts.members.find(name);
+  if (found == facts.members.end()) return;
+  Participant& member = found->second;
+  Seen& seen = seen_[name];
+  if (!member.is_known()) {
+    seen.told_end = end;
+    seen.told_at = context.now.steady;
+    return;
   }
-  for (const auto& [name, member] : facts.members) {
-    // A failure must be recorded as a halt, and only the report has it.
-    const bool has_left = member.presence == Presence::departed && member.has_left && member.report.started != 0 &&
-                          !(member.report.phase == Phase::failed && member.report.trial == facts.present.trial());
-    if (has_left && !remembered.contains(name) && member.absent_for < kRemembered)
-      former_->remember_leave(facts.prefix, name, {context.now.wall - member.absent_for, member.report.started});
+  // The end of a later run says nothing about one that had begun.
+  const Report& report = member.report;
+  const bool is_of_last_run = end.run == report.started || (end.run > report.started && !has_begun(report.phase));
+  if (!member.is_silent() || !end.is_announced || !is_of_last_run) return;
+  const MemberId id = context.members.find(name);
+  note_farewell(seen, member, id.valid() ? context.members.row(id).incarnation : seen.incarnation, true);
+  observe(context, facts, name, member);
+}
+
+std::optional<OrderlyEnd> Roster::saved_end(const Context& context, const Facts& facts,
+                                            const std::string& name) const {
+  const auto leave = former_->leave_of(facts.prefix, name);
+  if (!leave) return std::nullopt;
+  return OrderlyEnd{leave->run, context.now.wall - leave->at, true};
+}
+
+std::optional<OrderlyEnd> Roster::end_of(const Context& context, const Facts& facts,
+                                         const std::string& name) const {
+  return facts.members.contains(name) ? facts.member(name).end : saved_end(context, facts, name);
+}
+
+std::optional<OrderlyEnd> Roster::find_end(const Context& context, const Facts& facts,
+                                           const std::string& name) const {
+  const Participant& member = facts.member(name);
+  const Report& report = member.report;
+  const Seen& seen = seen_.at(name);
+  if (!member.is_known()) {
+    std::optional<OrderlyEnd> end = seen.told_end;
+    if (end) end->ago += context.now.steady - seen.told_at;
+    if (!end || is_of_earlier_run(facts, name, *end)) end = saved_end(context, facts, name);
+    return end && is_of_earlier_run(facts, name, *end) ? std::nullopt : end;
+  }
+  // A failure must be recorded as a halt, and only the report has it.
+  const bool has_failed = member.phase_in(facts.present.trial()) == Phase::failed;
+  // A barred member may yet die of the version, until it has gone back.
+  const bool may_still_try = member.is_barred && member.absent_for < kAbsentWait;
+  if (member.presence != Presence::departed || has_failed || may_still_try) return std::nullopt;
+  const MemberId id = context.members.find(name);
+  return OrderlyEnd{.run = report.started,
+                    .ago = member.absent_for,
+                    .has_left = !id.valid() || table::is_leaving_or_left(context.members.row(id)),
+                    .is_announced = report.has_ended || (seen.has_said_farewell && seen.is_farewell_announced)};
+}
+
+void Roster::update_ends(const Context& context, Facts& facts) {
+  for (auto& [name, member] : facts.members) {
+    member.end = find_end(context, facts, name);
+    const bool is_new_leave =
+        member.end && member.end->has_left && member.end->run != 0 && member.end->ago < kRemembered;
+    if (is_new_leave && !former_->leave_of(facts.prefix, name))
+      former_->remember_leave(facts.prefix, name, {context.now.wall - member.end->ago, member.end->run});
   }
 }
 
@@ -279,7 +353,7 @@ void Roster::refresh(const Context& context, Facts& facts) {
     observe(context, facts, name, member);
     if (member.is_replaced || (member.is_known() && !is_counted(member, {}))) facts.has_seen_one_go = true;
   }
-  update_leaves(context, facts);
+  update_ends(context, facts);
   std::erase_if(facts.members, [&](const auto& entry) {
     const Participant& member = entry.second;
     // An ephemeral member that is forgotten may only be cut off.

@@ -23,6 +23,10 @@ class Roster {
   void on_report(const Context& context, Facts& facts, const std::string& name, std::optional<Report> report);
   // The table has news of a member. REQUIRES: it still has that member.
   void on_outcome(const Context& context, Facts& facts, const component::Outcome& outcome);
+  // Another node says how this member has ended (missed_ends.h).
+  void on_told_end(const Context& context, Facts& facts, const std::string& name, const OrderlyEnd& end);
+  // What this node can tell others. None: nothing.
+  std::optional<OrderlyEnd> end_of(const Context& context, const Facts& facts, const std::string& name) const;
   // REQUIRES: the records in `facts` are up to date.
   void refresh(const Context& context, Facts& facts);
 
@@ -32,11 +36,16 @@ class Roster {
     Time phase_at{};
     Time reporting_since{};
     Time absent_since = kNever;
-    std::uint32_t incarnation = 0;    // when it was last up
-    std::uint32_t farewell_in = 0;    // the incarnation of its last farewell
-    bool has_said_farewell = false;   // and has not come back
-    bool has_ended_in_order = false;  // since its last report
+    std::uint32_t incarnation = 0;       // when it was last up
+    std::uint32_t farewell_in = 0;       // the incarnation of its last farewell
+    bool has_said_farewell = false;      // and has not come back
+    bool has_ended_in_order = false;     // since its last report
+    bool is_farewell_announced = false;  // see OrderlyEnd::is_announced
+    std::uint64_t farewell_run = 0;      // Report::started when it said that
+    Time there_since = kNever;           // see Sighting::is_there
     LeaveWitness leave{};
+    std::optional<OrderlyEnd> told_end{};  // only without a report
+    Time told_at{};
   };
   // What the table says about a member now.
   struct Sighting {
@@ -44,12 +53,16 @@ class Roster {
     Status status = Status::left;
     bool is_there = false;  // it is alive and reachable, and publishes a report
   };
-  void update_leaves(const Context& context, Facts& facts);
+  std::optional<OrderlyEnd> saved_end(const Context& context, const Facts& facts, const std::string& name) const;
+  std::optional<OrderlyEnd> find_end(const Context& context, const Facts& facts, const std::string& name) const;
+  void update_ends(const Context& context, Facts& facts);
   void update_former(const Context& context, Facts& facts);
   void update_awaited(const Facts& facts);
   void observe(const Context& context, const Facts& facts, const std::string& name, Participant& member);
   static void note_restart_or_farewell(const Context& context, const Sighting& sighting, const Participant& member,
                                        Seen& seen);
+  static void note_farewell(Seen& seen, const Participant& member, std::uint32_t incarnation, bool is_announced);
+  static bool is_back_from_farewell(Time now, const Participant& member, const Seen& seen);
   static Presence presence_of(const table::MemberTable& members, const Sighting& sighting,
                               const Participant& member, const Seen& seen, Duration absent_for);
 

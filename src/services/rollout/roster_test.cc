@@ -2,6 +2,8 @@
 
 #include "membership/component/ephemeral.h"
 #include "services/rollout/judge.h"
+#include "services/rollout/missed_ends.h"
+#include "services/rollout/plan.h"
 #include "services/rollout/replacements.h"
 #include "support/component_fixture.h"
 
@@ -76,6 +78,71 @@ TEST_F(RolloutRoster, an_ephemeral_member_that_another_zone_has_given_up_on_coun
   EXPECT_TRUE(is_in_fleet(facts, "job"));
   hear(table::IntentClaim{"job", LamportTime{5}, table::Intent::leaving});
   EXPECT_FALSE(is_in_fleet(facts, "job"));
+}
+
+class RolloutRosterInTrial : public RolloutRoster {
+ protected:
+  RolloutRosterInTrial() {
+    facts.present.plan =
+        Plan{.version = "new", .stages = "1", .order = {"n2", "gone"}, .started = {{"n2", 7}, {"gone", 7}}};
+    add(2);
+    add(3);
+    soak(7);
+  }
+  void soak(std::uint64_t started) {
+    const Report soaking{.prefix = "web/",
+                         .trial = facts.present.trial(),
+                         .phase = Phase::soaking,
+                         .format = kReportFormat,
+                         .started = started,
+                         .resumed_from = 1};
+    roster.on_report(context(), facts, "n2", soaking);
+    roster.refresh(context(), facts);
+  }
+  void tell(const std::string& name, const OrderlyEnd& end) {
+    roster.on_told_end(context(), facts, name, end);
+    roster.refresh(context(), facts);
+  }
+  bool halts() const { return judge(facts).present.due == Verdict::Due::halt; }
+  std::set<std::string> asked_about() { return silent_members(context(), facts, judge(facts)); }
+};
+
+TEST_F(RolloutRosterInTrial, only_the_members_own_word_about_the_same_run_explains_its_silence) {
+  hear(table::DeadClaim{"n2", Incarnation{1}, "n3"});
+  EXPECT_TRUE(asked_about().contains("n2"));
+  tell("n2", {.run = 7, .has_left = true});
+  EXPECT_TRUE(halts()) << "the other node may have taken a forced leave for an orderly one";
+  for (const std::uint64_t other_run : {6u, 8u}) tell("n2", {.run = other_run, .is_announced = true});
+  EXPECT_TRUE(halts());
+  EXPECT_FALSE(roster.end_of(context(), facts, "n2"));
+  tell("n2", {.run = 7, .is_announced = true});
+  EXPECT_FALSE(halts());
+  EXPECT_FALSE(asked_about().contains("n2"));
+  EXPECT_TRUE(roster.end_of(context(), facts, "n2").value().is_announced);
+}
+
+TEST_F(RolloutRosterInTrial, a_leave_from_before_this_node_started_is_asked_for_passed_on_and_saved) {
+  tell("gone", {.run = 6, .has_left = true});
+  EXPECT_TRUE(asked_about().contains("gone")) << "that was an earlier run";
+  tell("gone", {.run = 7, .has_left = true});
+  EXPECT_TRUE(asked_about().empty());
+  EXPECT_EQ(roster.end_of(context(), facts, "gone").value().run, 7u);
+  EXPECT_EQ(former.saved_leaves(now().wall).size(), 1u);
+  EXPECT_TRUE(revise_plan(facts).gone.empty());
+  steady += kAbsentWait;
+  roster.refresh(context(), facts);
+  EXPECT_TRUE(revise_plan(facts).gone.contains("gone"));
+}
+
+TEST_F(RolloutRosterInTrial, a_report_from_before_a_shutdown_does_not_make_the_next_run_one_that_has_begun) {
+  hear(table::ExcuseClaim{"n2", Incarnation{1}}, Evidence::Source::restarts);
+  hear(alive("n2", 17, 2));
+  hear(table::DeadClaim{"n2", Incarnation{17}, "n3"});
+  EXPECT_FALSE(halts());
+  hear(alive("n2", 33, 2));
+  soak(8);
+  hear(table::DeadClaim{"n2", Incarnation{33}, "n3"});
+  EXPECT_TRUE(halts());
 }
 
 TEST_F(RolloutRoster, a_late_member_that_returns_from_its_turn_with_an_empty_disk_halts_the_others) {

@@ -241,8 +241,9 @@ bool Rollouts::on_message(Context& context, const Origin& origin, wire::HearsayT
     context.counters.add(Count::dropped_unexpected);
     return false;
   }
-  return type == wire::HearsayType::rollout_census ? on_census(context, origin, body)
-                                                   : on_departures(context, origin, body);
+  if (type == wire::HearsayType::rollout_census) return on_census(context, origin, body);
+  if (type == wire::HearsayType::rollout_ends) return on_ends(context, origin, body);
+  return on_departures(context, origin, body);
 }
 
 bool Rollouts::on_census(Context& context, const Origin& origin, ByteView body) {
@@ -256,6 +257,20 @@ bool Rollouts::on_census(Context& context, const Origin& origin, ByteView body) 
   wire::RolloutCensus answer;
   if (tracker != trackers_.end()) answer = tracker->second.answer_census(context);
   answer.key = message->key;
+  context.out.answer(origin.stream, wire::OnStream{ByteView(wire::encoded(answer)).subspan(1)});
+  return true;
+}
+
+bool Rollouts::on_ends(Context& context, const Origin& origin, ByteView body) {
+  const auto message = wire::decode_rollout_ends(body);
+  if (readable(context, message) == nullptr) return false;
+  const auto tracker = trackers_.find(std::string(message->key));
+  if (origin.answers_us()) {
+    if (tracker != trackers_.end()) tracker->second.on_ends(context, *message);
+    return true;
+  }
+  const wire::RolloutEnds answer =
+      tracker == trackers_.end() ? wire::RolloutEnds{message->key} : tracker->second.answer_ends(context, *message);
   context.out.answer(origin.stream, wire::OnStream{ByteView(wire::encoded(answer)).subspan(1)});
   return true;
 }

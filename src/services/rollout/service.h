@@ -35,6 +35,7 @@ class Rollouts final : public Service {
  private:
   bool on_census(Context& context, const Origin& origin, ByteView body);
   bool on_departures(Context& context, const Origin& origin, ByteView body);
+  bool on_ends(Context& context, const Origin& origin, ByteView body);
   void note_departure(const Context& context, const component::Outcome& outcome);
   void ask_for_departures(Context& context);
   void end_deserted_trackers(const Context& context);

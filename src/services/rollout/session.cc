@@ -395,7 +395,6 @@ void Session::bear_witness(const Input& in) {
   report_.lost = is_unrecorded ? present.failure.member : present.lost;
   report_.confirms.clear();
   if (present.witness == self_) report_.confirms = present.announcements;
-  report_.confirms.insert(report_.confirms.end(), present.departures.begin(), present.departures.end());
   for (const Verdict* verdict : {&in.verdicts.present, &in.verdicts.late}) {
     if (!verdict->stage_id.empty()) report_.confirms.push_back(verdict->stage_id);
   }

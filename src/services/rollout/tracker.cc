@@ -21,7 +21,8 @@ constexpr Duration kReview = std::chrono::seconds(1);
 // Even without news, members that are down stop counting as time passes.
 constexpr Duration kFactsAgeMax = std::chrono::minutes(1);
 constexpr Duration kWriteAgain = std::chrono::seconds(5);
-constexpr Duration kRevisionOverdue = std::chrono::seconds(7);
+// For a halt by silence. Other members may know of an orderly end (missed_ends.h).
+constexpr Duration kAnswersWait = std::chrono::seconds(2);
 constexpr Duration kUnwrittenMax = std::chrono::seconds(15);
 
 // A node without `join` is a complete cluster by itself. When others find it, their records are still on the way
@@ -168,14 +169,6 @@ void Tracker::judge_again(const Context& context) {
   note_duty(context.now.steady);
 }
 
-// Other revisions may be written meanwhile, so this has a time of its own.
-void Tracker::note_overdue_revision(Time now) {
-  const bool is_due = verdicts_.present.due == Verdict::Due::plan && facts_.present.plan;
-  revision_due_since_ = is_due ? std::min(revision_due_since_, now) : kNever;
-  if (is_due && now - revision_due_since_ >= kRevisionOverdue)
-    verdicts_.present.departures = unrecorded_departures(facts_);
-}
-
 void Tracker::note_duty(Time now) {
   const auto number = [](const Verdict& verdict) { return std::to_string(static_cast<int>(verdict.due)); };
   const bool is_revision = verdicts_.present.due == Verdict::Due::plan;
@@ -184,7 +177,6 @@ void Tracker::note_duty(Time now) {
              is_revision ? encode(facts_.present.plan.value_or(Plan{})) : ""});
   if (duty_ != duty) duty_since_ = next_write_ = now;
   duty_ = duty;
-  note_overdue_revision(now);
   if (!has_duty() || now - duty_since_ <= kUnwrittenMax || facts_.shown().halt) return;
   Verdict& verdict = facts_.is_present_good() ? verdicts_.late : verdicts_.present;
   verdict.rollout.state = Rollout::State::blocked;
@@ -211,7 +203,8 @@ std::optional<Duration> Tracker::delay(const Context& context) const {
   if (is_certain && (written_.writer == self || urgent.failure.member == self)) return Duration{};
   // Two nodes that disagree on a member would otherwise revise the plan in turn, as fast as they can.
   const bool is_revision = urgent.due == Verdict::Due::plan && facts_.present.plan;
-  if (written_.writer == self) return is_halt || is_revision ? kReview : kSettling;
+  if (written_.writer == self && is_halt) return kAnswersWait;
+  if (written_.writer == self) return is_revision ? kReview : kSettling;
   unsigned before = 0;
   for (const MemberId id : context.members.order()) {
     if (context.members.is_self(id)) break;
@@ -287,6 +280,27 @@ void Tracker::on_census(const Context& context, StreamId stream, const wire::Rol
   note_change(context);
 }
 
+wire::RolloutEnds Tracker::answer_ends(const Context& context, const wire::RolloutEnds& request) {
+  refresh(context);
+  wire::RolloutEnds answer{request.key};
+  for (const auto& asked : request.members) {
+    const auto end = roster_.end_of(context, facts_, std::string(asked.name));
+    if (!end) continue;
+    const auto seconds = std::clamp<std::int64_t>(end->ago / std::chrono::seconds(1), 0, UINT32_MAX);
+    answer.members.push_back(
+        {asked.name, end->run, static_cast<std::uint32_t>(seconds), end->has_left, end->is_announced});
+  }
+  return answer;
+}
+
+void Tracker::on_ends(const Context& context, const wire::RolloutEnds& answer) {
+  for (const auto& told : answer.members) {
+    const OrderlyEnd end{told.run, std::chrono::seconds(told.seconds_ago), told.has_left, told.is_announced};
+    roster_.on_told_end(context, facts_, std::string(told.name), end);
+  }
+  if (!answer.members.empty()) note_change(context);
+}
+
 void Tracker::on_time(Context& context) {
   if (context.now.steady < next_deadline()) return;
   if (context.now.steady >= due_) review(context);
@@ -308,7 +322,9 @@ void Tracker::review(Context& context) {
   announce_missed_halt(context);
   if (is_deserted()) return;
   announce(context);
-  if (has_duty() && table::is_up(context.members.self_row().verdict)) write_records(context);
+  if (!table::is_up(context.members.self_row().verdict)) return;
+  missed_ends_.maybe_ask(context, facts_, silent_members(context, facts_, verdicts_));
+  if (has_duty()) write_records(context);
 }
 
 }  // namespace hearsay::services::rollout

@@ -5,6 +5,7 @@
 
 #include "services/rollout/census.h"
 #include "services/rollout/ledger.h"
+#include "services/rollout/missed_ends.h"
 #include "services/rollout/roster.h"
 
 namespace hearsay::services::rollout {
@@ -23,6 +24,9 @@ class Tracker {
   Time next_deadline() const { return std::min(due_, census_.next_deadline()); }
   wire::RolloutCensus answer_census(const Context& context);
   void on_census(const Context& context, StreamId stream, const wire::RolloutCensus& answer);
+  // The answer refers to the key and the names in the request.
+  wire::RolloutEnds answer_ends(const Context& context, const wire::RolloutEnds& request);
+  void on_ends(const Context& context, const wire::RolloutEnds& answer);
 
   // Brings the facts and verdicts up to date.
   void refresh(const Context& context);
@@ -49,7 +53,6 @@ class Tracker {
   void read_values(const Context& context);
   std::string why_incomplete(const Context& context) const;
   void note_duty(Time now);
-  void note_overdue_revision(Time now);
   bool has_duty() const {
     return verdicts_.present.due != Verdict::Due::nothing || verdicts_.late.due != Verdict::Due::nothing;
   }
@@ -64,6 +67,7 @@ class Tracker {
   Verdicts verdicts_{};
   Roster roster_;
   Census census_;
+  MissedEnds missed_ends_;
   bool is_stale_ = true;
   Time refreshed_at_{};
   bool has_new_values_ = true;
@@ -76,7 +80,6 @@ class Tracker {
   Time records_since_{};
   std::string duty_;  // identifies the record that is due
   Time duty_since_{};
-  Time revision_due_since_ = kNever;
   Time next_write_{};
   std::string told_;
   std::string saved_halt_;  // its version and attempt
