@@ -72,6 +72,12 @@ bool has_missed_return(const Facts& facts, const std::string& name, const Partic
   return noted != plan->started.end() && noted->second > member.report.started;
 }
 
+// In the heartbeat protocol, a member's incarnation rises when it starts.
+bool is_restart(const Context& context, const component::Outcome& outcome) {
+  return outcome.what == MemberChange::What::restarted ||
+         (outcome.raised && context.config.family == Family::heartbeat);
+}
+
 bool is_of_earlier_run(const Facts& facts, const std::string& name, const OrderlyEnd& end) {
   const auto& plan = facts.present.plan;
   return plan && plan->started.contains(name) && end.run < plan->started.at(name);
@@ -131,6 +137,9 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
       member.was_wiped_in_late_turn = member.report.is_late && member.report.phase != Phase::passed;
     }
     seen_[name].has_ended_in_order = false;
+    if (has_restarted) seen_[name].has_crashed_unreported = false;
+    if (const MemberId id = context.members.find(name); id.valid())
+      seen_[name].reported_in = context.members.row(id).incarnation;
     member.report = *std::move(report);
   }
   observe(context, facts, name, member);
@@ -142,6 +151,10 @@ void Roster::on_outcome(const Context& context, Facts& facts, const component::O
   Seen& seen = seen_[found->first];
   seen.leave.on_outcome(outcome);
   if (outcome.after == Status::alive) seen.told_end.reset();
+  const bool has_old_report = context.members.row(outcome.member).incarnation != seen.reported_in;
+  if (is_restart(context, outcome) && has_old_report && has_begun(found->second.report.phase) &&
+      !seen.has_ended_in_order)
+    seen.has_crashed_unreported = true;
   observe(context, facts, found->first, found->second);
 }
 
@@ -201,9 +214,9 @@ void Roster::note_restart_or_farewell(const Context& context, const Sighting& si
   const bool is_own_leave = !member.is_silent() && seen.leave.has_left_in_order(context, sighting.id);
   // The leave of a later run says nothing about the run that had begun.
   const bool is_later_run = row.incarnation != seen.incarnation && has_begun(member.report.phase);
-  const bool leaves = is_own_leave && member.is_known() && !is_later_run;
-  // Any other member would have reported its crash in that later run.
-  const bool may_hide_crash = member.is_barred && is_later_run;
+  const bool leaves = is_own_leave && member.is_known() && !is_later_run && !seen.has_crashed_unreported;
+  // A barred member cannot report its crash in that later run.
+  const bool may_hide_crash = seen.has_crashed_unreported || (member.is_barred && is_later_run);
   const bool shuts_down = members.has_said_farewell(sighting.id) && !may_hide_crash;
   if (leaves || shuts_down) return note_farewell(seen, member, row.incarnation, shuts_down);
   // Reports of a later run may come through others while its zone is cut off from this node.
@@ -292,7 +305,7 @@ void Roster::on_told_end(const Context& context, Facts& facts, const std::string
   // The end of a later run says nothing about one that had begun.
   const Report& report = member.report;
   const bool is_of_last_run = end.run == report.started || (end.run > report.started && !has_begun(report.phase));
-  if (!member.is_silent() || !end.is_announced || !is_of_last_run) return;
+  if (!member.is_silent() || !end.is_announced || !is_of_last_run || seen.has_crashed_unreported) return;
   const MemberId id = context.members.find(name);
   note_farewell(seen, member, id.valid() ? context.members.row(id).incarnation : seen.incarnation, true);
   observe(context, facts, name, member);

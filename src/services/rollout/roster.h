@@ -43,6 +43,10 @@ class Roster {
     bool is_farewell_announced = false;  // see OrderlyEnd::is_announced
     std::uint64_t farewell_run = 0;      // Report::started when it said that
     Time there_since = kNever;           // see Sighting::is_there
+    std::uint32_t reported_in = 0;       // its incarnation when its last report came
+    // It has restarted in its trial without a farewell, and has not reported since. An orderly end of that run
+    // would hide the crash.
+    bool has_crashed_unreported = false;
     LeaveWitness leave{};
     std::optional<OrderlyEnd> told_end{};  // only without a report
     Time told_at{};

@@ -145,6 +145,15 @@ TEST_F(RolloutRosterInTrial, a_report_from_before_a_shutdown_does_not_make_the_n
   EXPECT_TRUE(halts());
 }
 
+TEST_F(RolloutRosterInTrial, a_shutdown_right_after_the_reboot_does_not_hide_a_crash) {
+  hear(alive("n2", 17, 2));
+  hear(table::NewLifeClaim{"n2", 5});
+  hear(table::ExcuseClaim{"n2", Incarnation{17}}, Evidence::Source::restarts);
+  hear(table::DeadClaim{"n2", Incarnation{17}, "n3"});
+  tell("n2", {.run = 7, .is_announced = true});
+  EXPECT_TRUE(halts());
+}
+
 TEST_F(RolloutRoster, a_late_member_that_returns_from_its_turn_with_an_empty_disk_halts_the_others) {
   add(2);
   for (const Phase phase : {Phase::passed, Phase::applying}) {
