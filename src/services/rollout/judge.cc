@@ -289,7 +289,7 @@ class Judge {
 
   // Two different views of a stage cannot both have a majority. If exactly half of the members are up, all must
   // agree.
-  bool is_stage_confirmed() const { return is_confirmed_by(queue_.counted) && is_confirmed_by(queue_.planned); }
+  bool is_stage_confirmed() const { return is_confirmed_by(queue_.counted) && is_confirmed_by(queue_.steady); }
 
   bool is_confirmed_by(const std::vector<std::string>& names) const {
     const auto confirms = [this](const std::string& name) {
@@ -326,7 +326,7 @@ class Judge {
     missing.insert(missing.end(), plan.absent.begin(), plan.absent.end());
     std::erase_if(missing, [this](const std::string& name) { return facts_.member(name).is_up(); });
     const std::string way_out =
-        missing.empty() ? "if there are none, `hearsay rollout resume --all` continues"
+        missing.empty() ? "if there are none, `hearsay rollout resume` begins it again"
                         : "use `hearsay rollout skip` only for those that are gone (" + base::listed(missing) + ")";
     block(Cause::too_few_members,
           "this agent left during the rollout, and others may have continued it, but it has not found them; " +
@@ -346,13 +346,16 @@ class Judge {
     if (queue_.counted.empty())
       return block(Cause::too_few_members,
                    "no member is left that could try the version; they have gone, or its --tag excludes them");
-    const bool lacks_planned = have_share(queue_.counted, facts_);
-    const std::vector<std::string>& names = lacks_planned ? queue_.planned : queue_.counted;
+    const bool lacks_steady = have_share(queue_.counted, facts_);
+    const char* which = !lacks_steady ? " members"
+                        : is_late_    ? " members that were there during the stages"
+                                      : " members that have not restarted since it began";
+    const std::vector<std::string>& names = lacks_steady ? queue_.steady : queue_.counted;
     const std::size_t needed = std::max((names.size() + 1) / 2, count_up(names, facts_) + 1);
     std::vector<std::string> missing = names;
     std::erase_if(missing, [this](const std::string& name) { return facts_.member(name).is_up(); });
     block(Cause::too_few_members, "it needs " + std::to_string(needed) + " of " + std::to_string(names.size()) +
-                                      (lacks_planned ? " members that were there during the stages" : " members") +
+                                      which +
                                       ", but these are down, cut off or without a sync: " + base::listed(missing));
   }
 

@@ -69,7 +69,7 @@ TEST_F(RolloutJudge, a_node_that_misses_most_members_takes_no_version_for_the_fi
 TEST_F(RolloutJudge, a_node_that_has_left_during_the_rollout_says_so_and_names_whom_it_waits_for) {
   facts.knows_fleet = false;
   facts.misses_members = facts.may_have_outdated_plan = true;
-  EXPECT_NE(verdict().rollout.reason.find("resume --all"), std::string::npos);
+  EXPECT_NE(verdict().rollout.reason.find("rollout resume"), std::string::npos);
   set("bc", Presence::down);
   EXPECT_TRUE(verdict().rollout.reason.starts_with("this agent left during the rollout"));
   EXPECT_TRUE(verdict().rollout.reason.ends_with("(b, c)"));
@@ -82,6 +82,22 @@ TEST_F(RolloutJudge, a_failure_with_the_last_good_version_stays_in_sight_beside_
   late.note = "web is critical";
   EXPECT_EQ(with_member_rows(facts, verdict()).members.back().note,
             "it has failed with the last good version: web is critical");
+}
+
+TEST_F(RolloutJudge, a_member_that_has_shut_down_and_returned_gives_no_side_of_a_partition_the_first_stage) {
+  facts.present.plan->started["a"] = 7;
+  facts.members.at("a").report.started = 7;
+  facts.members.erase("f");
+  facts.present.plan->order.pop_back();
+  facts.sees_writer = false;
+  set("de", Presence::unsure);
+  EXPECT_EQ(allowed(), "a");
+  facts.members.at("a").report.started = 8;
+  EXPECT_EQ(allowed(), "") << "while it was down, d and e were half, and had the writer";
+  facts.present.plan = revise_plan(facts);
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::too_few_members);
+  set("d", Presence::up);
+  EXPECT_EQ(allowed(), "a");
 }
 
 TEST_F(RolloutJudge, the_only_witness_of_a_death_is_still_believed_when_it_has_shut_down) {

@@ -51,11 +51,12 @@ Result<Run> after_skip(Run run, const Facts& facts, const std::string& member) {
 
 Result<Run> after_resume(Run run, const Facts& facts, const Verdict& verdict, bool is_at_once) {
   const bool is_halted = verdict.course == Verdict::Course::go_back;
-  if (!is_halted && !is_at_once)
+  const bool begins_again = is_halted || (facts.may_have_outdated_plan && !is_at_once);
+  if (!begins_again && !is_at_once)
     return fail(Errc::wrong_state, "it is not halted (" + verdict.rollout.line() + ")",
                 "`hearsay rollout skip` continues without a member");
   run.orders.is_at_once = is_at_once;
-  return is_halted ? next_attempt(run, facts) : run;
+  return begins_again ? next_attempt(run, facts) : run;
 }
 
 }  // namespace

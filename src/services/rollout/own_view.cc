@@ -48,7 +48,6 @@ bool is_expected_elsewhere(const Context& context, const Facts& facts) {
 bool may_follow_outdated_plan(const Context& context, const Facts& facts) {
   const auto& plan = facts.present.plan;
   if (!component::has_restarted(context) || facts.has_saved_list || !plan || facts.is_present_good()) return false;
-  if (!facts.present.orders.skipped.empty()) return false;  // an operator has said to continue
   const table::MemberTable& members = context.members;
   return std::ranges::none_of(members.order(), [&](MemberId id) {
     if (members.is_self(id) || !is_seen(members, id)) return false;
@@ -195,6 +194,13 @@ bool is_seen(const table::MemberTable& members, const std::string& name) {
   return id.valid() && is_seen(members, id);
 }
 
+// An operator has said to continue. Orders from before this node's start may also be from before its leave.
+bool OwnView::has_new_orders(const Facts& facts) {
+  const std::string orders = encode(facts.present.orders);
+  if (!first_orders_) first_orders_ = orders;
+  return orders != first_orders_;
+}
+
 void OwnView::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
   facts.missed.clear();
   facts.misses_members = facts.may_have_outdated_plan = false;
@@ -206,7 +212,7 @@ void OwnView::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
     const bool has_left = is_only_saved && former_->has_left_lately(name);
     return (facts.has_whole_saved_list || has_left) && !facts.former.contains(name);
   });
-  facts.may_have_outdated_plan = may_follow_outdated_plan(context, facts);
+  facts.may_have_outdated_plan = may_follow_outdated_plan(context, facts) && !has_new_orders(facts);
   facts.misses_members =
       (!facts.has_whole_saved_list && knows_whom_it_misses(context, facts) && !sees_most_members(context, facts)) ||
       !sees_most_participants(context, facts) || is_expected_elsewhere(context, facts) ||

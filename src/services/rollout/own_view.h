@@ -23,11 +23,13 @@ class OwnView {
   void refresh(const Context& context, Facts& facts);
 
  private:
+  bool has_new_orders(const Facts& facts);
   void judge_knowledge_of_fleet(const Context& context, Facts& facts);
 
   const FormerParticipants* former_;
   bool knows_fleet_ = false;
-  Time reports_due_{};  // of the members that it has missed since its start
+  std::optional<std::string> first_orders_;  // of a plan that may be outdated
+  Time reports_due_{};                       // of the members that it has missed since its start
 };
 
 }  // namespace hearsay::services::rollout

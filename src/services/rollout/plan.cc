@@ -140,8 +140,9 @@ class Revision {
   void note_restarts() {
     for (std::size_t place = 0; place < queue_.open(); ++place) {
       const auto noted = plan_.started.find(queue_.order[place]);
-      if (noted != plan_.started.end() && !may_have_forgotten_trial(facts_, noted->first))
-        noted->second = std::max(noted->second, facts_.member(noted->first).report.started);
+      if (noted == plan_.started.end() || may_have_forgotten_trial(facts_, noted->first)) continue;
+      if (has_returned(facts_, noted->first)) plan_.returned.insert(noted->first);
+      noted->second = std::max(noted->second, facts_.member(noted->first).report.started);
     }
   }
 

@@ -42,6 +42,17 @@ void postpone_excluded_members(Queue& queue, const Facts& facts) {
   if (is_other_waiting) std::erase_if(queue.order, is_excluded);
 }
 
+// Once a member runs the version, it is watched, so no other part of the cluster can begin without it.
+void find_steady_members(Queue& queue, const Facts& facts) {
+  const std::string trial = facts.present.trial();
+  const auto is_trying_it = [&](const std::string& name) { return is_trying(facts.member(name).phase_in(trial)); };
+  if (std::ranges::any_of(queue.order, is_trying_it)) return;
+  const auto is_steady = [&](const std::string& name) {
+    return !facts.member(name).is_up() || !has_returned(facts, name);
+  };
+  std::ranges::copy_if(queue.counted, std::back_inserter(queue.steady), is_steady);
+}
+
 // Sorts the queue, and fills in its numbers.
 void arrange(Queue& queue, const Facts& facts, const Run& run, const std::string& stages) {
   const std::string trial = run.trial();
@@ -67,7 +78,7 @@ void arrange(Queue& queue, const Facts& facts, const Run& run, const std::string
   std::ranges::sort(passed_ago, std::greater());
   queue.stage_age = queue.stage() == 1 ? facts.version_age : passed_ago[queue.ends[queue.stage() - 2] - 1];
   queue.reachable = count_up(queue.counted, facts);
-  queue.has_share = have_share(queue.counted, facts) && (queue.planned.empty() || have_share(queue.planned, facts));
+  queue.has_share = have_share(queue.counted, facts) && (queue.steady.empty() || have_share(queue.steady, facts));
 }
 
 }  // namespace
@@ -100,6 +111,13 @@ bool is_in_fleet(const Facts& facts, const std::string& name) {
          (member.is_up() || !facts.is_skipped(name));
 }
 
+bool has_returned(const Facts& facts, const std::string& name) {
+  const Plan& plan = facts.present.plan.value();
+  const auto noted = plan.started.find(name);
+  return plan.returned.contains(name) ||
+         (noted != plan.started.end() && facts.member(name).report.started > noted->second);
+}
+
 bool may_have_forgotten_trial(const Facts& facts, const std::string& name) {
   const auto& plan = facts.present.plan;
   if (!plan || !plan->started.contains(name)) return false;
@@ -128,6 +146,7 @@ Queue planned_queue(const Facts& facts) {
       queue.counted.push_back(name);
   }
   count_former_participants(queue, facts, run);
+  find_steady_members(queue, facts);
   arrange(queue, facts, run, plan.stages);
   return queue;
 }
@@ -165,7 +184,7 @@ Queue late_queue(const Facts& facts) {
   if (run.plan && !queue.order.empty()) {
     std::set<std::string> in_plan = run.plan->absent;
     in_plan.insert(run.plan->order.begin(), run.plan->order.end());
-    std::ranges::set_intersection(queue.counted, in_plan, std::back_inserter(queue.planned));
+    std::ranges::set_intersection(queue.counted, in_plan, std::back_inserter(queue.steady));
   }
   // One that cannot begin yet must not hold up the others.
   std::stable_partition(queue.order.begin(), queue.order.end(),

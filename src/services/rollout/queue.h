@@ -24,9 +24,10 @@ struct Queue {
   std::size_t reachable = 0;
   // Enough are up. Of two equal halves, that is only the one with the version's writer.
   bool has_share = false;
-  // Only for late members: those of `counted` that the version's plan has, too. They need the share among
-  // themselves as well, because members that return on both sides of a partition would give each side a majority.
-  std::vector<std::string> planned{};
+  // Those of `counted` that were there all along: for late members those that the version's plan has, and before
+  // the first stage those that have not restarted since the plan was made. They need the share among themselves as
+  // well, because members that return on one side of a partition no longer count on the other.
+  std::vector<std::string> steady{};
 
   // From 1.
   std::uint32_t stage_at(std::size_t place) const;
@@ -54,6 +55,8 @@ bool cannot_take_good(const Participant& member, const Facts& facts);
 bool is_counted(const Participant& member, Duration version_age);
 // Whether this member has reported, and must still count after a restart, here or on a node that asks.
 bool is_in_fleet(const Facts& facts, const std::string& name);
+// Whether its agent or sync has started again since the first edition of the plan. REQUIRES: there is a plan.
+bool has_returned(const Facts& facts, const std::string& name);
 // The member has lost its disk since the run that the plan names, and this node never had a report of that run. So
 // neither of them can tell whether the version has killed it.
 bool may_have_forgotten_trial(const Facts& facts, const std::string& name);

@@ -146,6 +146,7 @@ struct Plan {
   // An operator has taken them out, or new machines have replaced them. A node that has missed that must not list
   // them as absent again, or two nodes would revise the plan in turn for ever.
   std::set<std::string> removed{};
+  std::set<std::string> returned{};  // `started` has a later run of these than it had at first
   bool operator==(const Plan&) const = default;
   void each(auto field) {
     field("version", version);
@@ -157,6 +158,7 @@ struct Plan {
     field("added", added);
     field("removed", removed);
     field("started", started);
+    field("returned", returned);
     field("invited", invited);
     field("interrupted", interrupted);
   }

@@ -153,8 +153,11 @@ class StagedVersions final : public Feature {
     const auto is_its_leave = [&](const Fault& fault) {
       return fault.what == Fault::What::leave && fault.place == place && fault.at == agents_.clock();
     };
-    return std::ranges::any_of(agents_.plan().faults, is_its_leave) &&
-           std::ranges::none_of(machines_, [this](const auto& entry) { return is_member(entry.first); });
+    // A member that runs may have restarted, and not yet have found this one.
+    const auto can_hear_it = [&](const auto& entry) {
+      return is_member(entry.first) && agents_.node(entry.first).member(name_of(place));
+    };
+    return std::ranges::any_of(agents_.plan().faults, is_its_leave) && std::ranges::none_of(machines_, can_hear_it);
   }
 
   // Null: this node has none.
@@ -240,6 +243,8 @@ class StagedVersions final : public Feature {
     if (status.state == Rollout::State::halted && versions_.at(status.version).is_flawless())
       return order(place, status, {kRolledPrefix, Action::resume});
     if (status.state != Rollout::State::blocked) return;
+    if (status.reason.find("`hearsay rollout resume`") != std::string::npos)
+      return order(place, status, {kRolledPrefix, Action::resume});
     for (const Member& member : agents_.node(place).members()) {
       // Without a plan, the status has no row for the members that it misses.
       const bool is_missed = status.cause == Rollout::Cause::too_few_members ||
