@@ -100,6 +100,17 @@ TEST_F(RolloutJudge, a_member_that_has_shut_down_and_returned_gives_no_side_of_a
   EXPECT_EQ(allowed(), "a");
 }
 
+TEST_F(RolloutJudge, a_late_member_waits_for_an_excluded_one_that_is_in_its_trial) {
+  finish("abcd");
+  Report& excluded = facts.members.at("f").report;
+  excluded.excluded = facts.good.version;
+  excluded.is_late = true;
+  set("f", Phase::soaking);
+  EXPECT_EQ(allowed(), "f");
+  set("f", Phase::passed);
+  EXPECT_EQ(allowed(), "e");
+}
+
 TEST_F(RolloutJudge, the_only_witness_of_a_death_is_still_believed_when_it_has_shut_down) {
   facts.members.at("b").report.lost = "a";
   set("b", Presence::departed);

@@ -39,7 +39,12 @@ void postpone_excluded_members(Queue& queue, const Facts& facts) {
     const Participant& member = facts.member(name);
     return !is_excluded(name) && !member.report.is_held_up && member.phase_in(trial) != Phase::passed;
   });
-  if (is_other_waiting) std::erase_if(queue.order, is_excluded);
+  // One whose files change all the same is in a real trial, and holds its place until that is over.
+  const auto can_wait = [&](const std::string& name) {
+    const Phase phase = facts.member(name).phase_in(trial);
+    return is_excluded(name) && (!has_begun(phase) || phase == Phase::passed);
+  };
+  if (is_other_waiting) std::erase_if(queue.order, can_wait);
 }
 
 // Once a member runs the version, it is watched, so no other part of the cluster can begin without it.
