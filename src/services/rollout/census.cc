@@ -131,6 +131,7 @@ void Census::on_answer(const Context& context, Facts& facts, StreamId stream, co
   if (request == requests_.end()) return;
   const bool is_final = request->asked == Asked::participant && answer.coverage != Coverage::provisional;
   if (!is_final && request->asked != Asked::neighbor) return;
+  if (answer.coverage == Coverage::complete) facts.has_met_old_member = true;
   FormerParticipants::LastUp listed;
   for (const auto& member : answer.members) {
     if (member.absent_seconds == wire::RolloutCensus::kHasLeft) {

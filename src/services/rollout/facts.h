@@ -97,6 +97,7 @@ struct Facts {
   bool has_saved_list = false;
   bool has_whole_saved_list = false;  // see FormerParticipants::was_whole
   bool has_census = false;            // a participant that knows the fleet has listed it (census.h)
+  bool has_met_old_member = false;    // one that knows the fleet, with or without a sync
   bool has_seen_one_go = false;       // some participant has stopped counting during this run
   // The present version has no plan here, and is older than this node's run. So members that were left alone may
   // have tried it, and died of it.

@@ -38,10 +38,15 @@ std::set<std::string> silent_members(const Context& context, const Facts& facts,
   if (facts.is_present_good() || run.halt) return names;
   if (!verdicts.present.lost.empty()) names.insert(verdicts.present.lost);
   if (!run.plan) return names;
+  // A member that has just shut down still looks alive to a node that joins, and its witnesses may soon be gone,
+  // too.
+  const bool is_newcomer = context.now.steady - context.members.self_row().status_since < kReportWait;
   const auto maybe_add = [&](const std::string& name) {
     const Participant& member = facts.member(name);
     const bool is_silent = member.is_known() ? member.is_silent() : !is_seen(context.members, name) && !member.end;
-    if (is_silent && !facts.is_skipped(name)) names.insert(name);
+    const bool may_only_look_up =
+        is_newcomer && member.may_be_up() && has_begun(member.report.phase) && name != context.config.name;
+    if ((is_silent || may_only_look_up) && !facts.is_skipped(name)) names.insert(name);
   };
   std::ranges::for_each(run.plan->order, maybe_add);
   std::ranges::for_each(run.plan->absent, maybe_add);

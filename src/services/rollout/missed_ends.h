@@ -13,7 +13,7 @@
 
 namespace hearsay::services::rollout {
 
-// The members that hold up or halt a rollout, and of which this node knows no orderly end.
+// The members whose silence holds up or halts a rollout, or soon may, and of which this node knows no orderly end.
 std::set<std::string> silent_members(const component::Context& context, const Facts& facts,
                                      const Verdicts& verdicts);
 

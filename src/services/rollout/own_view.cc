@@ -48,6 +48,7 @@ bool is_expected_elsewhere(const Context& context, const Facts& facts) {
 bool may_follow_outdated_plan(const Context& context, const Facts& facts) {
   const auto& plan = facts.present.plan;
   if (!component::has_restarted(context) || facts.has_saved_list || !plan || facts.is_present_good()) return false;
+  if (facts.has_met_old_member) return false;
   const table::MemberTable& members = context.members;
   return std::ranges::none_of(members.order(), [&](MemberId id) {
     if (members.is_self(id) || !is_seen(members, id)) return false;

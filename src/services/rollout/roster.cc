@@ -305,7 +305,7 @@ void Roster::on_told_end(const Context& context, Facts& facts, const std::string
   // The end of a later run says nothing about one that had begun.
   const Report& report = member.report;
   const bool is_of_last_run = end.run == report.started || (end.run > report.started && !has_begun(report.phase));
-  if (!member.is_silent() || !end.is_announced || !is_of_last_run || seen.has_crashed_unreported) return;
+  if (!end.is_announced || !is_of_last_run || seen.has_crashed_unreported) return;
   const MemberId id = context.members.find(name);
   note_farewell(seen, member, id.valid() ? context.members.row(id).incarnation : seen.incarnation, true);
   observe(context, facts, name, member);

@@ -125,7 +125,7 @@ TEST_F(RolloutRosterInTrial, a_leave_from_before_this_node_started_is_asked_for_
   tell("gone", {.run = 6, .has_left = true});
   EXPECT_TRUE(asked_about().contains("gone")) << "that was an earlier run";
   tell("gone", {.run = 7, .has_left = true});
-  EXPECT_TRUE(asked_about().empty());
+  EXPECT_FALSE(asked_about().contains("gone"));
   EXPECT_EQ(roster.end_of(context(), facts, "gone").value().run, 7u);
   EXPECT_EQ(former.saved_leaves(now().wall).size(), 1u);
   EXPECT_TRUE(revise_plan(facts).gone.empty());
@@ -143,6 +143,13 @@ TEST_F(RolloutRosterInTrial, a_report_from_before_a_shutdown_does_not_make_the_n
   soak(8);
   hear(table::DeadClaim{"n2", Incarnation{33}, "n3"});
   EXPECT_TRUE(halts());
+}
+
+TEST_F(RolloutRosterInTrial, a_newcomer_asks_for_a_member_that_has_begun_before_it_finds_it_failed) {
+  EXPECT_TRUE(asked_about().contains("n2"));
+  tell("n2", {.run = 7, .is_announced = true});
+  hear(table::DeadClaim{"n2", Incarnation{1}, "n3"});
+  EXPECT_FALSE(halts());
 }
 
 TEST_F(RolloutRosterInTrial, a_shutdown_right_after_the_reboot_does_not_hide_a_crash) {
