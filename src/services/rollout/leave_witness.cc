@@ -1,6 +1,7 @@
 #include "services/rollout/leave_witness.h"
 
 #include "membership/component/ephemeral.h"
+#include "services/rollout/own_view.h"
 
 namespace hearsay::services::rollout {
 
@@ -11,6 +12,15 @@ bool is_only_forgotten(const table::MemberTable& members, MemberId id) {
   // Another zone answers a prune with a leave, which may arrive here first. A forced leave comes with an intent.
   const bool is_left_unannounced = row.verdict == table::Verdict::left && row.intent != table::Intent::leaving;
   return (is_pruned || (is_left_unannounced && members.zones().is_on())) && component::is_ephemeral(members, id);
+}
+
+bool is_address_taken(const table::MemberTable& members, MemberId id, Time after) {
+  if (members.is_self(id) || !members.shares_place(id)) return false;
+  bool is_taken = false;
+  members.for_each_at(members.address(id), [&](MemberId other) {
+    if (other != id && is_seen(members, other) && members.row(other).status_since > after) is_taken = true;
+  });
+  return is_taken;
 }
 
 void LeaveWitness::on_outcome(const component::Outcome& outcome) {

@@ -10,6 +10,9 @@ namespace hearsay::services::rollout {
 // off.
 bool is_only_forgotten(const table::MemberTable& members, MemberId id);
 
+// Another member that is alive has come to its address after this time.
+bool is_address_taken(const table::MemberTable& members, MemberId id, Time after = Time::min());
+
 // What this node has seen of one member since that was last alive.
 class LeaveWitness {
  public:

@@ -21,16 +21,6 @@ bool seems_failed(const table::MemberTable& members, MemberId id) {
   return status == Status::failed || (status != Status::left && members.is_unreachable(id));
 }
 
-// Another member that is alive has come to its address after this time.
-bool is_address_taken(const table::MemberTable& members, MemberId id, Time after = Time::min()) {
-  if (members.is_self(id) || !members.shares_place(id)) return false;
-  bool is_taken = false;
-  members.for_each_at(members.address(id), [&](MemberId other) {
-    if (other != id && is_seen(members, other) && members.row(other).status_since > after) is_taken = true;
-  });
-  return is_taken;
-}
-
 // The newcomer's open port hides the crash of this member until a probe fails.
 bool has_lost_address(const Context& context, MemberId id) {
   const table::Row& row = context.members.row(id);
@@ -70,12 +60,6 @@ bool has_missed_return(const Facts& facts, const std::string& name, const Partic
   if (!plan) return false;
   const auto noted = plan->started.find(name);
   return noted != plan->started.end() && noted->second > member.report.started;
-}
-
-// In the heartbeat protocol, a member's incarnation rises when it starts.
-bool is_restart(const Context& context, const component::Outcome& outcome) {
-  return outcome.what == MemberChange::What::restarted ||
-         (outcome.raised && context.config.family == Family::heartbeat);
 }
 
 bool is_of_earlier_run(const Facts& facts, const std::string& name, const OrderlyEnd& end) {
@@ -131,15 +115,12 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
       member.is_ephemeral = component::is_ephemeral(context.members, id);
     // It may be back before anybody has missed it. It may have applied the version even if its last report was only
     // the announcement.
-    const bool has_ended_in_order = seen_[name].has_ended_in_order || member.report.has_ended;
+    const bool has_ended_in_order = seen_[name].end.has_ended_in_order() || member.report.has_ended;
     if (has_lost_disk(member.report, *report) && has_begun(member.report.phase) && !has_ended_in_order) {
       member.wiped_in = member.report.trial;
       member.was_wiped_in_late_turn = member.report.is_late && member.report.phase != Phase::passed;
     }
-    seen_[name].has_ended_in_order = false;
-    if (has_restarted) seen_[name].has_crashed_unreported = false;
-    if (const MemberId id = context.members.find(name); id.valid())
-      seen_[name].reported_in = context.members.row(id).incarnation;
+    seen_[name].end.on_report(context, context.members.find(name), member, *report);
     member.report = *std::move(report);
   }
   observe(context, facts, name, member);
@@ -148,13 +129,7 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
 void Roster::on_outcome(const Context& context, Facts& facts, const component::Outcome& outcome) {
   const auto found = facts.members.find(std::string(context.members.name(outcome.member)));
   if (found == facts.members.end()) return;
-  Seen& seen = seen_[found->first];
-  seen.leave.on_outcome(outcome);
-  if (outcome.after == Status::alive) seen.told_end.reset();
-  const bool has_old_report = context.members.row(outcome.member).incarnation != seen.reported_in;
-  if (is_restart(context, outcome) && has_old_report && has_begun(found->second.report.phase) &&
-      !seen.has_ended_in_order)
-    seen.has_crashed_unreported = true;
+  seen_[found->first].end.on_outcome(context, outcome, found->second);
   observe(context, facts, found->first, found->second);
 }
 
@@ -174,8 +149,10 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
                         !has_lost_address(context, id);
 
   const Sighting sighting{id, status, is_there};
-  seen.there_since = is_there ? std::min(seen.there_since, now) : kNever;
-  if (id.valid()) note_restart_or_farewell(context, sighting, member, seen);
+  // Behind a partition, it may have been down without a gap in what this node has of it.
+  if (is_there && !member.may_be_up() && members.row(id).incarnation != seen.end.last_incarnation())
+    seen.reporting_since = now;
+  seen.end.on_sighting(context, id, member, is_there);
   const Time absent_since = std::min(seen.absent_since, now);
   Presence presence = presence_of(members, sighting, member, seen, now - absent_since);
   if (presence == Presence::down && has_reported_behind_cut(context, id, seen.changed_at))
@@ -198,61 +175,18 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   member.phase_age = now - seen.phase_at;
 }
 
-// The table soon forgets how a member has gone, so that is remembered here until the member is back.
-void Roster::note_restart_or_farewell(const Context& context, const Sighting& sighting, const Participant& member,
-                                      Seen& seen) {
-  const table::MemberTable& members = context.members;
-  const table::Row& row = members.row(sighting.id);
-  // Behind a partition, it may have been down without a gap in what this node has of it.
-  if (sighting.is_there && !member.may_be_up() && row.incarnation != seen.incarnation)
-    seen.reporting_since = context.now.steady;
-  if (sighting.is_there) seen.incarnation = row.incarnation;
-  seen.leave.on_row(row);
-  const bool is_displaced = row.verdict == table::Verdict::left && row.intent != table::Intent::leaving &&
-                            is_address_taken(members, sighting.id);
-  if (is_displaced) seen.leave.on_displaced();
-  const bool is_own_leave = !member.is_silent() && seen.leave.has_left_in_order(context, sighting.id);
-  // The leave of a later run says nothing about the run that had begun.
-  const bool is_later_run = row.incarnation != seen.incarnation && has_begun(member.report.phase);
-  const bool leaves = is_own_leave && member.is_known() && !is_later_run && !seen.has_crashed_unreported;
-  // A barred member cannot report its crash in that later run.
-  const bool may_hide_crash = seen.has_crashed_unreported || (member.is_barred && is_later_run);
-  const bool shuts_down = members.has_said_farewell(sighting.id) && !may_hide_crash;
-  if (leaves || shuts_down) return note_farewell(seen, member, row.incarnation, shuts_down);
-  // Reports of a later run may come through others while its zone is cut off from this node.
-  const bool has_reported_again = row.incarnation > seen.farewell_in && !seen.has_ended_in_order;
-  if (has_reported_again || is_back_from_farewell(context.now.steady, member, seen)) seen.has_said_farewell = false;
-  seen.has_ended_in_order = seen.has_ended_in_order || seen.has_said_farewell;
-}
-
-void Roster::note_farewell(Seen& seen, const Participant& member, std::uint32_t incarnation, bool is_announced) {
-  if (!seen.has_said_farewell) seen.farewell_run = member.report.started;
-  seen.is_farewell_announced = is_announced || (seen.has_said_farewell && seen.is_farewell_announced);
-  seen.has_said_farewell = seen.has_ended_in_order = true;
-  seen.farewell_in = incarnation;
-}
-
-// A member may return, and shut down again before it has found anybody to tell. Meanwhile the others have only the
-// report from before its farewell, by which it would be in the middle of its trial.
-bool Roster::is_back_from_farewell(Time now, const Participant& member, const Seen& seen) {
-  if (seen.there_since == kNever) return false;
-  const Report& report = member.report;
-  const bool may_be_old_report =
-      report.started != 0 && report.started == seen.farewell_run && has_begun(report.phase);
-  return !may_be_old_report || now - seen.there_since >= kReportWait;
-}
-
 // The first rule that applies decides. An orderly end comes first, because it must not be blamed on the version.
 Presence Roster::presence_of(const table::MemberTable& members, const Sighting& sighting, const Participant& member,
                              const Seen& seen, Duration absent_for) {
   const auto [id, status, is_there] = sighting;
   // While its agent runs, a sync that has ended may only be restarting.
-  if (seen.has_said_farewell || (member.report.has_ended && status != Status::alive && status != Status::suspect))
+  if (seen.end.has_said_farewell() ||
+      (member.report.has_ended && status != Status::alive && status != Status::suspect))
     return Presence::departed;
   if (id.valid() && !member.is_barred && is_only_forgotten(members, id)) return Presence::down;
   // A leave without a farewell was declared by somebody else.
   if (id.valid() ? status == Status::left : member.presence == Presence::removed) return Presence::removed;
-  if (member.is_barred) return presence_of_barred(members, id, member, seen.incarnation);
+  if (member.is_barred) return presence_of_barred(members, id, member, seen.end.last_incarnation());
   if (member.report.is_stopped) return Presence::stopped;
   if (is_there) return Presence::up;
   if (id.valid() ? seems_failed(members, id) : member.is_known()) return Presence::down;
@@ -295,20 +229,8 @@ void Roster::update_former(const Context& context, Facts& facts) {
 void Roster::on_told_end(const Context& context, Facts& facts, const std::string& name, const OrderlyEnd& end) {
   const auto found = facts.members.find(name);
   if (found == facts.members.end()) return;
-  Participant& member = found->second;
-  Seen& seen = seen_[name];
-  if (!member.is_known()) {
-    seen.told_end = end;
-    seen.told_at = context.now.steady;
-    return;
-  }
-  // The end of a later run says nothing about one that had begun.
-  const Report& report = member.report;
-  const bool is_of_last_run = end.run == report.started || (end.run > report.started && !has_begun(report.phase));
-  if (!end.is_announced || !is_of_last_run || seen.has_crashed_unreported) return;
-  const MemberId id = context.members.find(name);
-  note_farewell(seen, member, id.valid() ? context.members.row(id).incarnation : seen.incarnation, true);
-  observe(context, facts, name, member);
+  seen_[name].end.on_told(context, context.members.find(name), found->second, end);
+  observe(context, facts, name, found->second);
 }
 
 std::optional<OrderlyEnd> Roster::saved_end(const Context& context, const Facts& facts,
@@ -327,10 +249,9 @@ std::optional<OrderlyEnd> Roster::find_end(const Context& context, const Facts& 
                                            const std::string& name) const {
   const Participant& member = facts.member(name);
   const Report& report = member.report;
-  const Seen& seen = seen_.at(name);
+  const EndWitness& witness = seen_.at(name).end;
   if (!member.is_known()) {
-    std::optional<OrderlyEnd> end = seen.told_end;
-    if (end) end->ago += context.now.steady - seen.told_at;
+    std::optional<OrderlyEnd> end = witness.told_end(context.now.steady);
     if (!end || is_of_earlier_run(facts, name, *end)) end = saved_end(context, facts, name);
     return end && is_of_earlier_run(facts, name, *end) ? std::nullopt : end;
   }
@@ -343,7 +264,7 @@ std::optional<OrderlyEnd> Roster::find_end(const Context& context, const Facts& 
   return OrderlyEnd{.run = report.started,
                     .ago = member.absent_for,
                     .has_left = !id.valid() || table::is_leaving_or_left(context.members.row(id)),
-                    .is_announced = report.has_ended || (seen.has_said_farewell && seen.is_farewell_announced)};
+                    .is_announced = report.has_ended || witness.has_announced_farewell()};
 }
 
 void Roster::update_ends(const Context& context, Facts& facts) {

@@ -7,9 +7,9 @@
 #include <optional>
 #include <set>
 
+#include "services/rollout/end_witness.h"
 #include "services/rollout/facts.h"
 #include "services/rollout/former_participants.h"
-#include "services/rollout/leave_witness.h"
 #include "services/rollout/own_view.h"
 
 namespace hearsay::services::rollout {
@@ -36,20 +36,7 @@ class Roster {
     Time phase_at{};
     Time reporting_since{};
     Time absent_since = kNever;
-    std::uint32_t incarnation = 0;       // when it was last up
-    std::uint32_t farewell_in = 0;       // the incarnation of its last farewell
-    bool has_said_farewell = false;      // and has not come back
-    bool has_ended_in_order = false;     // since its last report
-    bool is_farewell_announced = false;  // see OrderlyEnd::is_announced
-    std::uint64_t farewell_run = 0;      // Report::started when it said that
-    Time there_since = kNever;           // see Sighting::is_there
-    std::uint32_t reported_in = 0;       // its incarnation when its last report came
-    // It has restarted in its trial without a farewell, and has not reported since. An orderly end of that run
-    // would hide the crash.
-    bool has_crashed_unreported = false;
-    LeaveWitness leave{};
-    std::optional<OrderlyEnd> told_end{};  // only without a report
-    Time told_at{};
+    EndWitness end{};
   };
   // What the table says about a member now.
   struct Sighting {
@@ -63,10 +50,6 @@ class Roster {
   void update_former(const Context& context, Facts& facts);
   void update_awaited(const Facts& facts);
   void observe(const Context& context, const Facts& facts, const std::string& name, Participant& member);
-  static void note_restart_or_farewell(const Context& context, const Sighting& sighting, const Participant& member,
-                                       Seen& seen);
-  static void note_farewell(Seen& seen, const Participant& member, std::uint32_t incarnation, bool is_announced);
-  static bool is_back_from_farewell(Time now, const Participant& member, const Seen& seen);
   static Presence presence_of(const table::MemberTable& members, const Sighting& sighting,
                               const Participant& member, const Seen& seen, Duration absent_for);
 

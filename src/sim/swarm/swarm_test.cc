@@ -55,6 +55,14 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {970, "the only witness of two leaves restarted before the plan had them"},
       {1526, "a member returned to a zone that had been shut down, and seemed to have died in its turn"},
       {3114, "a member had left, started again alone, and took the turn that its old copy of the plan gave it"},
+      {10828, "the writer had missed both the intent and the last report of a leave, and halted for a crash"},
+      {10898, "the only witness shut down when a leave was announced, but not yet complete"},
+      {12571, "the only witness of a leave left before the plan had it"},
+      {12688, "a member returned and shut down unheard, and seemed to have died in its trial"},
+      {16917, "a shutdown right after the reboot hid the crash that the version had caused"},
+      {19948, "a member that had shut down returned behind a partition, and made a second first stage"},
+      {23027, "newcomers got a member that had shut down as alive, and halted when they found it failed"},
+      {25736, "a late member pushed an excluded one out of its trial"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)

@@ -1,0 +1,90 @@
+#include "services/rollout/end_witness.h"
+
+#include <algorithm>
+
+namespace hearsay::services::rollout {
+
+using component::Context;
+
+namespace {
+
+// In the heartbeat protocol, a member's incarnation rises when it starts.
+bool is_restart(const Context& context, const component::Outcome& outcome) {
+  return outcome.what == MemberChange::What::restarted ||
+         (outcome.raised && context.config.family == Family::heartbeat);
+}
+
+}  // namespace
+
+void EndWitness::on_report(const Context& context, MemberId id, const Participant& member, const Report& report) {
+  has_ended_in_order_ = false;
+  if (report != member.report) has_crashed_unreported_ = false;
+  if (id.valid()) reported_in_ = context.members.row(id).incarnation;
+}
+
+void EndWitness::on_outcome(const Context& context, const component::Outcome& outcome, const Participant& member) {
+  leave_.on_outcome(outcome);
+  if (outcome.after == Status::alive) told_end_.reset();
+  const bool has_old_report = context.members.row(outcome.member).incarnation != reported_in_;
+  if (is_restart(context, outcome) && has_old_report && has_begun(member.report.phase) && !has_ended_in_order_)
+    has_crashed_unreported_ = true;
+}
+
+void EndWitness::on_sighting(const Context& context, MemberId id, const Participant& member, bool is_there) {
+  there_since_ = is_there ? std::min(there_since_, context.now.steady) : kNever;
+  if (!id.valid()) return;
+  const table::MemberTable& members = context.members;
+  const table::Row& row = members.row(id);
+  if (is_there) last_incarnation_ = row.incarnation;
+  leave_.on_row(row);
+  if (row.verdict == table::Verdict::left && row.intent != table::Intent::leaving && is_address_taken(members, id))
+    leave_.on_displaced();
+  // The leave of a later run says nothing about the run that had begun.
+  const bool is_later_run = row.incarnation != last_incarnation_ && has_begun(member.report.phase);
+  const bool leaves =
+      member.is_known() && !member.is_silent() && leave_.has_left_in_order(context, id) && !is_later_run;
+  // A barred member cannot report its crash in that later run.
+  const bool shuts_down = members.has_said_farewell(id) && !(member.is_barred && is_later_run);
+  if ((leaves || shuts_down) && !has_crashed_unreported_) return note_farewell(member, row.incarnation, shuts_down);
+  if (farewell_ && is_back(context.now.steady, member, row.incarnation)) farewell_.reset();
+  if (farewell_) has_ended_in_order_ = true;
+}
+
+void EndWitness::on_told(const Context& context, MemberId id, const Participant& member, const OrderlyEnd& end) {
+  if (!member.is_known()) {
+    told_end_ = end;
+    told_at_ = context.now.steady;
+    return;
+  }
+  const Report& report = member.report;
+  const bool is_of_last_run = end.run == report.started || (end.run > report.started && !has_begun(report.phase));
+  if (end.is_announced && is_of_last_run && !has_crashed_unreported_)
+    note_farewell(member, id.valid() ? context.members.row(id).incarnation : last_incarnation_, true);
+}
+
+std::optional<OrderlyEnd> EndWitness::told_end(Time now) const {
+  std::optional<OrderlyEnd> end = told_end_;
+  if (end) end->ago += now - told_at_;
+  return end;
+}
+
+void EndWitness::note_farewell(const Participant& member, std::uint32_t incarnation, bool is_announced) {
+  farewell_ = Farewell{.run = farewell_ ? farewell_->run : member.report.started,
+                       .incarnation = incarnation,
+                       .is_announced = is_announced || has_announced_farewell()};
+  has_ended_in_order_ = true;
+}
+
+bool EndWitness::is_back(Time now, const Participant& member, std::uint32_t incarnation) const {
+  const Farewell& farewell = farewell_.value();
+  // Reports of a later run may come through others while its zone is cut off from this node.
+  if (incarnation > farewell.incarnation && !has_ended_in_order_) return true;
+  if (there_since_ == kNever) return false;
+  // A member may return, and shut down again before it has found anybody to tell. Meanwhile the others have only
+  // the report from before its farewell, by which it would be in the middle of its trial.
+  const Report& report = member.report;
+  const bool may_be_old_report = report.started != 0 && report.started == farewell.run && has_begun(report.phase);
+  return !may_be_old_report || now - there_since_ >= kReportWait;
+}
+
+}  // namespace hearsay::services::rollout

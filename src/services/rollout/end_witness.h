@@ -1,0 +1,55 @@
+// Whether one participant has ended in order, as far as this node has seen or was told. The table of members soon
+// forgets that, so it is remembered here until the member is back.
+//
+// Invariant: the orderly end of one run never explains the silence of another run that has begun a trial.
+#pragma once
+
+#include <optional>
+
+#include "services/rollout/facts.h"
+#include "services/rollout/leave_witness.h"
+
+namespace hearsay::services::rollout {
+
+class EndWitness {
+ public:
+  // `id` is invalid if the table does not have the member. Here, `member` still has its previous report.
+  void on_report(const component::Context& context, MemberId id, const Participant& member, const Report& report);
+  void on_outcome(const component::Context& context, const component::Outcome& outcome, const Participant& member);
+  // `is_there`: it is alive and reachable, and publishes a report.
+  void on_sighting(const component::Context& context, MemberId id, const Participant& member, bool is_there);
+  void on_told(const component::Context& context, MemberId id, const Participant& member, const OrderlyEnd& end);
+
+  // It has left or shut down, and has not come back.
+  bool has_said_farewell() const { return farewell_.has_value(); }
+  // See OrderlyEnd::is_announced.
+  bool has_announced_farewell() const { return farewell_ && farewell_->is_announced; }
+  // Since its last report, even if it is back.
+  bool has_ended_in_order() const { return has_ended_in_order_; }
+  // What another node has said about a member of which this one has no report.
+  std::optional<OrderlyEnd> told_end(Time now) const;
+  // Its incarnation when it was last there.
+  std::uint32_t last_incarnation() const { return last_incarnation_; }
+
+ private:
+  struct Farewell {
+    std::uint64_t run = 0;  // Report::started
+    std::uint32_t incarnation = 0;
+    bool is_announced = false;
+  };
+  void note_farewell(const Participant& member, std::uint32_t incarnation, bool is_announced);
+  bool is_back(Time now, const Participant& member, std::uint32_t incarnation) const;
+
+  LeaveWitness leave_;
+  std::optional<Farewell> farewell_;
+  bool has_ended_in_order_ = false;
+  // It has restarted in its trial without a farewell, and has not reported since.
+  bool has_crashed_unreported_ = false;
+  std::uint32_t last_incarnation_ = 0;
+  std::uint32_t reported_in_ = 0;  // its incarnation when its last report came
+  Time there_since_ = kNever;
+  std::optional<OrderlyEnd> told_end_;
+  Time told_at_{};
+};
+
+}  // namespace hearsay::services::rollout
