@@ -376,6 +376,19 @@ def test_a_shutdown_in_the_middle_of_a_trial_neither_halts_nor_blocks(fleet):
     assert seen(first) == "1232"
 
 
+def test_a_shutdown_right_after_the_reboot_does_not_hide_a_crash(fleet):
+    first, second, third = fleet.in_order(3, soak="5s", stages="1")
+    run(second, "kv put web/conf 3")
+    wait_until("all know that the first has it", lambda: all(rollout(one)["members"][0]["state"] == "soaking" for one in (second, third)))
+    first.sync.kill()
+    first.kill()
+    wait_until("it is missed", lambda: first.name not in names_up(second))
+    first.start()
+    first.end(signal.SIGTERM)
+    assert "went down after it had begun" in run(second, "rollout status web --wait", 1)
+    assert seen(second) == seen(third) == "12"
+
+
 def test_a_sync_goes_back_without_its_agent_and_without_room_on_its_disk(fleet):
     one = fleet.add()
     (one.home / "web").mkdir()

@@ -8,9 +8,11 @@ using component::Context;
 
 namespace {
 
-// In the heartbeat protocol, a member's incarnation rises when it starts.
-bool is_restart(const Context& context, const component::Outcome& outcome) {
-  return outcome.what == MemberChange::What::restarted ||
+// Nobody reports the restart of a member that was down. In the heartbeat protocol, only a start raises the
+// incarnation of one that is up.
+bool may_be_restart(const Context& context, const component::Outcome& outcome) {
+  const bool was_down = outcome.appeared || outcome.before == Status::failed || outcome.before == Status::left;
+  return (was_down && outcome.after == Status::alive) || outcome.what == MemberChange::What::restarted ||
          (outcome.raised && context.config.family == Family::heartbeat);
 }
 
@@ -18,7 +20,7 @@ bool is_restart(const Context& context, const component::Outcome& outcome) {
 
 void EndWitness::on_report(const Context& context, MemberId id, const Participant& member, const Report& report) {
   has_ended_in_order_ = false;
-  if (report != member.report) has_crashed_unreported_ = false;
+  if (report != member.report) crash_ = Crash::none;
   if (id.valid()) reported_in_ = context.members.row(id).incarnation;
 }
 
@@ -26,8 +28,8 @@ void EndWitness::on_outcome(const Context& context, const component::Outcome& ou
   leave_.on_outcome(outcome);
   if (outcome.after == Status::alive) told_end_.reset();
   const bool has_old_report = context.members.row(outcome.member).incarnation != reported_in_;
-  if (is_restart(context, outcome) && has_old_report && has_begun(member.report.phase) && !has_ended_in_order_)
-    has_crashed_unreported_ = true;
+  if (may_be_restart(context, outcome) && has_old_report && has_begun(member.report.phase) && !has_ended_in_order_)
+    crash_ = std::max(crash_, Crash::unreported);
 }
 
 void EndWitness::on_sighting(const Context& context, MemberId id, const Participant& member, bool is_there) {
@@ -45,7 +47,8 @@ void EndWitness::on_sighting(const Context& context, MemberId id, const Particip
       member.is_known() && !member.is_silent() && leave_.has_left_in_order(context, id) && !is_later_run;
   // A barred member cannot report its crash in that later run.
   const bool shuts_down = members.has_said_farewell(id) && !(member.is_barred && is_later_run);
-  if ((leaves || shuts_down) && !has_crashed_unreported_) return note_farewell(member, row.incarnation, shuts_down);
+  if (crash_ != Crash::none && members.has_said_farewell(id)) crash_ = Crash::never_reported;
+  if (crash_ == Crash::none && (leaves || shuts_down)) return note_farewell(member, row.incarnation, shuts_down);
   if (farewell_ && is_back(context.now.steady, member, row.incarnation)) farewell_.reset();
   if (farewell_) has_ended_in_order_ = true;
 }
@@ -58,7 +61,7 @@ void EndWitness::on_told(const Context& context, MemberId id, const Participant&
   }
   const Report& report = member.report;
   const bool is_of_last_run = end.run == report.started || (end.run > report.started && !has_begun(report.phase));
-  if (end.is_announced && is_of_last_run && !has_crashed_unreported_)
+  if (end.is_announced && is_of_last_run && crash_ == Crash::none)
     note_farewell(member, id.valid() ? context.members.row(id).incarnation : last_incarnation_, true);
 }
 

@@ -26,12 +26,19 @@ class EndWitness {
   bool has_announced_farewell() const { return farewell_ && farewell_->is_announced; }
   // Since its last report, even if it is back.
   bool has_ended_in_order() const { return has_ended_in_order_; }
+  // It went down in its trial, and its next run has shut down without a word on that.
+  bool has_hidden_crash() const { return crash_ == Crash::never_reported; }
   // What another node has said about a member of which this one has no report.
   std::optional<OrderlyEnd> told_end(Time now) const;
   // Its incarnation when it was last there.
   std::uint32_t last_incarnation() const { return last_incarnation_; }
 
  private:
+  enum class Crash : std::uint8_t {
+    none,
+    unreported,      // it has restarted in its trial without a farewell, and its next report will say why
+    never_reported,  // it has shut down again before that
+  };
   struct Farewell {
     std::uint64_t run = 0;  // Report::started
     std::uint32_t incarnation = 0;
@@ -43,8 +50,7 @@ class EndWitness {
   LeaveWitness leave_;
   std::optional<Farewell> farewell_;
   bool has_ended_in_order_ = false;
-  // It has restarted in its trial without a farewell, and has not reported since.
-  bool has_crashed_unreported_ = false;
+  Crash crash_ = Crash::none;
   std::uint32_t last_incarnation_ = 0;
   std::uint32_t reported_in_ = 0;  // its incarnation when its last report came
   Time there_since_ = kNever;

@@ -175,10 +175,11 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   member.phase_age = now - seen.phase_at;
 }
 
-// The first rule that applies decides. An orderly end comes first, because it must not be blamed on the version.
+// The first rule that applies decides. An orderly end comes early, because it must not be blamed on the version.
 Presence Roster::presence_of(const table::MemberTable& members, const Sighting& sighting, const Participant& member,
                              const Seen& seen, Duration absent_for) {
   const auto [id, status, is_there] = sighting;
+  if (seen.end.has_hidden_crash()) return status == Status::left ? Presence::removed : Presence::down;
   // While its agent runs, a sync that has ended may only be restarting.
   if (seen.end.has_said_farewell() ||
       (member.report.has_ended && status != Status::alive && status != Status::suspect))

@@ -155,10 +155,24 @@ TEST_F(RolloutRosterInTrial, a_newcomer_asks_for_a_member_that_has_begun_before_
 TEST_F(RolloutRosterInTrial, a_shutdown_right_after_the_reboot_does_not_hide_a_crash) {
   hear(alive("n2", 17, 2));
   hear(table::NewLifeClaim{"n2", 5});
+  EXPECT_FALSE(halts()) << "only its agent may have restarted";
   hear(table::ExcuseClaim{"n2", Incarnation{17}}, Evidence::Source::restarts);
-  hear(table::DeadClaim{"n2", Incarnation{17}, "n3"});
   tell("n2", {.run = 7, .is_announced = true});
   EXPECT_TRUE(halts());
+}
+
+TEST_F(RolloutRosterInTrial, nor_does_it_if_the_member_was_found_failed_or_forced_to_leave) {
+  std::uint32_t incarnation = 1;
+  for (const char* accuser : {"n3", "n2"}) {
+    hear(table::DeadClaim{"n2", Incarnation{incarnation}, accuser});
+    incarnation += 16;
+    hear(alive("n2", incarnation, 2));
+    hear(table::ExcuseClaim{"n2", Incarnation{incarnation}}, Evidence::Source::restarts);
+    EXPECT_TRUE(halts()) << accuser;
+    hear(alive("n2", ++incarnation, 2));
+    soak(incarnation);
+    EXPECT_FALSE(halts());
+  }
 }
 
 TEST_F(RolloutRoster, a_late_member_that_returns_from_its_turn_with_an_empty_disk_halts_the_others) {
