@@ -431,6 +431,8 @@ def test_an_agent_with_a_full_disk_records_an_abort(fleet, disk):
     one.kill()
     one.start()
     wait_until("the abort has outlasted the crash", lambda: rollout(one)["state"] == "aborted")
+    fill(disk)
+    run(one, "rollout abort web")
 
 
 def test_an_unfinished_rollout_stays_in_sight_when_its_ephemeral_members_are_gone(fleet):

@@ -316,7 +316,8 @@ std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, cons
 WriteKv Ledger::write_for(const Run& before, const Run& after) const {
   std::vector<KvChange> changes{{key("orders/" + after.id), stored_orders(after.orders)}};
   if (after.plan && after.plan != before.plan) changes.push_back(plan_change(after, *after.plan));
-  if (after.halt && !before.halt) changes.push_back(halt_change(after, *after.halt));
+  // Every abort has its halt with it, because only such a write gets the reserve of a full disk.
+  if (after.halt && (!before.halt || after.orders.is_aborted)) changes.push_back(halt_change(after, *after.halt));
   return {std::move(changes)};
 }
 
