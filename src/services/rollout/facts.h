@@ -53,6 +53,7 @@ struct Participant {
   bool is_silent() const { return presence == Presence::down || presence == Presence::removed; }
   // A node that has started since a member went down never gets that member's report.
   bool is_known() const { return !report.prefix.empty(); }
+  bool has_departed() const { return presence == Presence::departed || (!is_known() && end); }
   Phase phase_in(const std::string& trial) const { return report.trial == trial ? report.phase : Phase::waiting; }
 };
 

@@ -362,6 +362,7 @@ class Judge {
   void describe_stage(const std::vector<std::string>& open) {
     std::map<Phase, std::vector<std::string>> by_phase;
     std::vector<std::string> away;
+    std::vector<std::string> departed;
     Duration quiet_for = queue_.stage_age;
     for (const std::string& name : open) {
       const Participant& member = facts_.member(name);
@@ -372,7 +373,8 @@ class Judge {
         return say(State::running, name +
                                        (member.is_barred ? " may no longer take part" : " has left or shut down") +
                                        "; the next member follows in a few seconds, once that one has gone back");
-      (member.is_up() ? by_phase[phase == Phase::announced ? Phase::waiting : phase] : away).push_back(name);
+      std::vector<std::string>& absent = member.has_departed() ? departed : away;
+      (member.is_up() ? by_phase[phase == Phase::announced ? Phase::waiting : phase] : absent).push_back(name);
       quiet_for = std::min(quiet_for, member.is_up() ? member.phase_age : member.absent_for);
     }
     if (const auto& names = by_phase[Phase::applying]; !names.empty())
@@ -388,8 +390,12 @@ class Judge {
         return say(State::running, name + ": " + report.note);
     }
     for (std::size_t place = open.size(); place < queue_.order.size(); ++place) {
-      if (!facts_.member(queue_.order[place]).is_known()) away.push_back(queue_.order[place]);
+      const Participant& member = facts_.member(queue_.order[place]);
+      if (!member.is_known()) (member.has_departed() ? departed : away).push_back(queue_.order[place]);
     }
+    if (away.empty() && !departed.empty())
+      return say(State::running,
+                 some_of(departed, " has", " have") + " left or shut down; the others continue in a few seconds");
     if (away.empty() && waiting.empty()) return say(State::running, "further members are being added to the plan");
     const std::string reason = away.empty() ? some_of(waiting, " has not begun yet", " have not begun yet")
                                             : some_of(away, " does not report", " do not report");

@@ -111,6 +111,13 @@ TEST_F(RolloutJudge, a_late_member_waits_for_an_excluded_one_that_is_in_its_tria
   EXPECT_EQ(allowed(), "e");
 }
 
+TEST_F(RolloutJudge, members_that_have_left_are_not_shown_as_silent_or_missing_even_without_their_reports) {
+  for (const char* name : {"a", "b", "c", "d"}) facts.members.at(name) = {.end = OrderlyEnd{.has_left = true}};
+  EXPECT_EQ(verdict().rollout.line(),
+            "stage 1 of 3: a and 3 others have left or shut down; the others continue in a few seconds");
+  EXPECT_EQ(allowed(), "");
+}
+
 TEST_F(RolloutJudge, the_only_witness_of_a_death_is_still_believed_when_it_has_shut_down) {
   facts.members.at("b").report.lost = "a";
   set("b", Presence::departed);

@@ -142,7 +142,7 @@ Queue planned_queue(const Facts& facts) {
     if (placed.insert(name).second) queue.order.push_back(name);
   }
   for (const auto& [name, member] : facts.members) {
-    const bool is_gone = member.presence == Presence::departed || (plan.gone.contains(name) && !member.is_up());
+    const bool is_gone = member.has_departed() || (plan.gone.contains(name) && !member.is_up());
     if (is_gone || run.orders.skipped.contains(name) || member.report.excluded == run.version) continue;
     // It has begun by another edition of the plan. Nobody else may take its turn.
     if (is_trying(member.phase_in(trial)) && placed.insert(name).second) queue.order.push_back(name);
