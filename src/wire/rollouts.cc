@@ -69,6 +69,8 @@ Decoded<RolloutEnds> decode_rollout_ends(ByteView body) {
   while (in.good() && message.members.size() < count) {
     RolloutEnds::Member member{in.name(), in.u64(), in.u32()};
     const std::uint8_t flags = in.u8();
+    // An unknown flag might limit what the others say, and an end lets a version go on to the next member.
+    in.require(flags <= (kEndHasLeft | kEndIsAnnounced), DecodeError::malformed);
     member.has_left = (flags & kEndHasLeft) != 0;
     member.is_announced = (flags & kEndIsAnnounced) != 0;
     message.members.push_back(member);
