@@ -190,7 +190,7 @@ class Judge {
   // A version that shuts its machine down in order would otherwise pass for a scale-in, on one member after
   // another.
   std::optional<End> find_repeated_shutdown() const {
-    const std::uint32_t count = run_.plan.value().interrupted;
+    const std::size_t count = run_.plan.value().interrupted.size();
     if (queue_.passed > 0 || count <= 2 * std::max<std::size_t>(queue_.open(), 1)) return std::nullopt;
     return failure_of(
         "", std::to_string(count) + " members have shut down while they tried the version, and none has passed");

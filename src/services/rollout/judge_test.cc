@@ -351,9 +351,22 @@ TEST_F(RolloutJudge, members_that_a_version_is_not_for_open_no_stage_for_late_on
 TEST_F(RolloutJudge, a_scale_in_that_takes_the_member_that_has_passed_is_not_blamed_on_the_version) {
   set("abc", Presence::departed, 20s);
   for (const char* name : {"b", "c"}) facts.members.at(name).report.interruptions = 1;
-  EXPECT_EQ(revise_plan(facts).interrupted, 2u);
+  EXPECT_EQ(revise_plan(facts).interrupted.size(), 2u);
   facts.members.at("a").report.passed = "new";
-  EXPECT_EQ(revise_plan(facts).interrupted, 0u);
+  EXPECT_TRUE(revise_plan(facts).interrupted.empty());
+}
+
+TEST_F(RolloutJudge, a_member_that_shut_down_in_its_trial_is_not_counted_again_with_each_later_shutdown) {
+  facts.members.at("a").report.interruptions = 1;
+  for (int shutdowns = 0; shutdowns < 3; ++shutdowns) {
+    for (const Presence presence : {Presence::departed, Presence::up}) {
+      set("a", presence);
+      facts.present.plan = revise_plan(facts);
+    }
+  }
+  EXPECT_NE(verdict().due, Verdict::Due::halt);
+  facts.present.plan->interrupted.insert({"x", "y"});
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
 }
 
 TEST_F(RolloutJudge, nothing_is_done_unless_somebody_has_passed) {

@@ -58,7 +58,7 @@ class Revision {
     if (member.presence == Presence::departed) {
       const bool is_unfinished = has_begun(phase) && phase != Phase::passed;
       if (is_unfinished && member.absent_for < kAbsentWait) return false;
-      if ((is_unfinished && !member.is_barred) || was_interrupted) count_interruption();
+      if ((is_unfinished && !member.is_barred) || was_interrupted) note_interruption(name);
       plan_.gone.insert(name);
       return true;
     }
@@ -70,16 +70,16 @@ class Revision {
     const bool is_absent =
         member.presence == Presence::stopped || (member.is_silent() && cannot_have_begun(member, place));
     if (is_absent) plan_.absent.insert(name);
-    if (is_absent && was_interrupted) count_interruption();
+    if (is_absent && was_interrupted) note_interruption(name);
     return is_absent;
   }
 
   // A version that one member has passed with does not shut machines down, even if that member has left since.
-  void count_interruption() {
+  void note_interruption(const std::string& name) {
     const auto has_passed = [this](const auto& member) {
       return member.second.report.trial == trial_ && member.second.report.passed == plan_.version;
     };
-    if (std::ranges::none_of(facts_.members, has_passed)) ++plan_.interrupted;
+    if (std::ranges::none_of(facts_.members, has_passed)) plan_.interrupted.insert(name);
   }
 
   // A silent member may have applied the version on the other side of a partition, or have died of it.
