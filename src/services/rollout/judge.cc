@@ -321,7 +321,7 @@ class Judge {
   }
 
   void describe_outdated_plan() {
-    const Plan& plan = facts_.present.plan.value();
+    const Plan plan = facts_.present.plan.value_or(Plan{});
     std::vector<std::string> missing = plan.order;
     missing.insert(missing.end(), plan.absent.begin(), plan.absent.end());
     std::erase_if(missing, [this](const std::string& name) { return facts_.member(name).is_up(); });

@@ -43,11 +43,17 @@ bool is_expected_elsewhere(const Context& context, const Facts& facts) {
          context.now.steady - arrival.probed_at < kReportWait;
 }
 
+Duration uptime_of(const Context& context) { return context.now.steady - context.members.self_row().status_since; }
+
 // A member that has left starts again with its keys, but without a list. The others have given its turn away, and
-// its copy of the plan may not say so. New machines that find it know no more than it does.
+// its copy of the plan may not say so, or it has left before there was one. New machines that find it know no more
+// than it does.
 bool may_follow_outdated_plan(const Context& context, const Facts& facts) {
+  if (!component::has_restarted(context) || facts.has_saved_list || facts.is_present_good()) return false;
   const auto& plan = facts.present.plan;
-  if (!component::has_restarted(context) || facts.has_saved_list || !plan || facts.is_present_good()) return false;
+  const bool is_from_earlier_run =
+      !facts.good.version.empty() && !facts.present.version.empty() && facts.written_ago > uptime_of(context);
+  if (!plan && !is_from_earlier_run) return false;
   if (facts.has_met_old_member) return false;
   const table::MemberTable& members = context.members;
   return std::ranges::none_of(members.order(), [&](MemberId id) {
@@ -55,7 +61,7 @@ bool may_follow_outdated_plan(const Context& context, const Facts& facts) {
     const std::string name(members.name(id));
     const Participant& member = facts.member(name);
     if (!member.is_known()) return context.now.steady - members.row(id).status_since >= kReportWait;
-    return member.report.is_resumed() || std::ranges::count(plan->order, name) > 0;
+    return member.report.is_resumed() || (plan && std::ranges::count(plan->order, name) > 0);
   });
 }
 
@@ -136,7 +142,7 @@ bool misses_writer(const Context& context, const Facts& facts) {
 // the returning ones would repeat with a second first stage.
 void find_unheard_members(const Context& context, Facts& facts) {
   const table::MemberTable& members = context.members;
-  const Duration uptime = context.now.steady - members.self_row().status_since;
+  const Duration uptime = uptime_of(context);
   facts.awaits_reports = facts.awaits_former = false;
   facts.unheard.clear();
   facts.own_unheard.clear();

@@ -27,6 +27,8 @@ bool knows_all_that_count(const Facts& facts, Duration age) {
 }  // namespace
 
 void append_to_saved_list(const Facts& facts, Duration age, WallTime now, std::vector<RolloutParticipant>& saved) {
+  // With a list, the next run would take itself and the new machines around it for the fleet.
+  if (facts.may_have_outdated_plan) return;
   const std::size_t before = saved.size();
   // If not all can be saved, these come last, because the saved peers and the last plan name them, too.
   std::vector<RolloutParticipant> permanent;
