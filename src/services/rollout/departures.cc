@@ -26,12 +26,12 @@ void Departures::on_left(Time now, const std::string& name) {
 }
 
 void Departures::resume(Now now) {
-  for (const RolloutParticipant& left : former_->saved_leaves(now.wall))
+  for (const RolloutParticipant& left : former_->ends().saved_leaves(now.wall))
     on_left(now.steady - std::chrono::duration_cast<Duration>(now.wall - left.last_up), left.name);
 }
 
 void Departures::on_back(std::string_view name) {
-  former_->forget_leave(std::string(name));
+  former_->ends().forget(std::string(name));
   if (const auto found = left_at_.find(name); found != left_at_.end()) left_at_.erase(found);
 }
 

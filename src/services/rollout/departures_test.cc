@@ -37,10 +37,10 @@ TEST_F(DeparturesTest, a_leave_is_still_confirmed_after_a_restart_of_its_witness
   EXPECT_EQ(confirmed("w1", 100), 1u);
   EXPECT_EQ(confirmed("w1", 99), 0u);
   EXPECT_TRUE(former.counted(now.wall).empty());
-  EXPECT_EQ(former.saved_leaves(now.wall), saved);
-  EXPECT_TRUE(former.saved_leaves(now.wall + std::chrono::days(30)).empty());
+  EXPECT_EQ(former.ends().saved_leaves(now.wall), saved);
+  EXPECT_TRUE(former.ends().saved_leaves(now.wall + std::chrono::days(30)).empty());
   departures.on_back("w1");
-  EXPECT_TRUE(former.saved_leaves(now.wall).empty());
+  EXPECT_TRUE(former.ends().saved_leaves(now.wall).empty());
 }
 
 }  // namespace

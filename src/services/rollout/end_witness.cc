@@ -18,6 +18,11 @@ bool may_be_restart(const Context& context, const component::Outcome& outcome) {
 
 }  // namespace
 
+bool seems_running(const table::MemberTable& members, MemberId id) {
+  return id.valid() && table::status_of(members.row(id)) == Status::alive && !members.is_unreachable(id) &&
+         !members.has_said_farewell(id) && !members.row(id).refuses;
+}
+
 void EndWitness::on_report(const Context& context, MemberId id, const Participant& member, const Report& report) {
   has_ended_in_order_ = false;
   if (report != member.report) crash_ = Crash::none;
@@ -26,7 +31,6 @@ void EndWitness::on_report(const Context& context, MemberId id, const Participan
 
 void EndWitness::on_outcome(const Context& context, const component::Outcome& outcome, const Participant& member) {
   leave_.on_outcome(outcome);
-  if (outcome.after == Status::alive) told_end_.reset();
   const bool has_old_report = context.members.row(outcome.member).incarnation != reported_in_;
   if (may_be_restart(context, outcome) && has_old_report && has_begun(member.report.phase) && !has_ended_in_order_)
     crash_ = std::max(crash_, Crash::unreported);
@@ -54,21 +58,13 @@ void EndWitness::on_sighting(const Context& context, MemberId id, const Particip
 }
 
 void EndWitness::on_told(const Context& context, MemberId id, const Participant& member, const OrderlyEnd& end) {
-  if (!member.is_known()) {
-    told_end_ = end;
-    told_at_ = context.now.steady;
-    return;
-  }
   const Report& report = member.report;
-  const bool is_of_last_run = end.run == report.started || (end.run > report.started && !has_begun(report.phase));
-  if (end.is_announced && is_of_last_run && crash_ == Crash::none)
+  const bool has_open_trial = has_begun(report.phase) && !has_ended_in_order_;
+  const bool is_of_last_run = end.run == report.started || (end.run > report.started && !has_open_trial);
+  if (!member.is_known() || !end.is_announced || !is_of_last_run || crash_ != Crash::none) return;
+  has_ended_in_order_ = true;
+  if (!seems_running(context.members, id))
     note_farewell(member, id.valid() ? context.members.row(id).incarnation : last_incarnation_, true);
-}
-
-std::optional<OrderlyEnd> EndWitness::told_end(Time now) const {
-  std::optional<OrderlyEnd> end = told_end_;
-  if (end) end->ago += now - told_at_;
-  return end;
 }
 
 void EndWitness::note_farewell(const Participant& member, std::uint32_t incarnation, bool is_announced) {

@@ -11,6 +11,10 @@
 
 namespace hearsay::services::rollout {
 
+// This node has no sign of its own that the member has ended. An end that it was told of takes effect only with
+// such a sign, because the member may still be busy with its shutdown, or be back already.
+bool seems_running(const table::MemberTable& members, MemberId id);
+
 class EndWitness {
  public:
   // `id` is invalid if the table does not have the member. Here, `member` still has its previous report.
@@ -18,6 +22,7 @@ class EndWitness {
   void on_outcome(const component::Context& context, const component::Outcome& outcome, const Participant& member);
   // `is_there`: it is alive and reachable, and publishes a report.
   void on_sighting(const component::Context& context, MemberId id, const Participant& member, bool is_there);
+  // Call it before each sighting, for as long as this end is known.
   void on_told(const component::Context& context, MemberId id, const Participant& member, const OrderlyEnd& end);
 
   // It has left or shut down, and has not come back.
@@ -28,8 +33,6 @@ class EndWitness {
   bool has_ended_in_order() const { return has_ended_in_order_; }
   // It went down in its trial, and its next run has shut down without a word on that.
   bool has_hidden_crash() const { return crash_ == Crash::never_reported; }
-  // What another node has said about a member of which this one has no report.
-  std::optional<OrderlyEnd> told_end(Time now) const;
   // Its incarnation when it was last there.
   std::uint32_t last_incarnation() const { return last_incarnation_; }
 
@@ -54,8 +57,6 @@ class EndWitness {
   std::uint32_t last_incarnation_ = 0;
   std::uint32_t reported_in_ = 0;  // its incarnation when its last report came
   Time there_since_ = kNever;
-  std::optional<OrderlyEnd> told_end_;
-  Time told_at_{};
 };
 
 }  // namespace hearsay::services::rollout

@@ -8,12 +8,12 @@
 
 #include <deque>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "hearsay/rollouts.h"
+#include "services/rollout/known_ends.h"
 
 namespace hearsay::services::rollout {
 
@@ -23,12 +23,6 @@ using LastUpStep = std::chrono::duration<std::int64_t, std::ratio<600>>;
 class FormerParticipants {
  public:
   using LastUp = std::map<std::string, WallTime>;  // by name
-  // A participant's own leave, as far as this node knows. It is saved too, because all that know of it may restart
-  // before the others return, or before the plan has it.
-  struct Leave {
-    WallTime at{};
-    std::uint64_t run = 0;  // Report::started
-  };
 
   void resume(const std::vector<RolloutParticipant>& saved, WallTime now);
   bool has_resumed(const std::string& prefix) const { return resumed_.contains(prefix); }
@@ -41,20 +35,16 @@ class FormerParticipants {
   bool has_left_lately(const std::string& name) const;
   void note_leave(const std::string& name);
   const std::deque<std::string>& left_lately() const { return left_lately_; }
-  void remember_leave(const std::string& prefix, const std::string& name, Leave leave);
-  void forget_leave(const std::string& name);
-  std::optional<Leave> leave_of(const std::string& prefix, const std::string& name) const;
-  std::vector<RolloutParticipant> saved_leaves(WallTime now) const;
+  KnownEnds& ends() { return ends_; }
+  const KnownEnds& ends() const { return ends_; }
   // Forgets those that have been absent for too long to count.
   void expire(WallTime now);
   // Without those, too.
   std::vector<RolloutParticipant> counted(WallTime now) const;
 
  private:
-  using Leaves = std::map<std::string, Leave>;  // by name
-
   std::map<std::string, LastUp> by_prefix_;
-  std::map<std::string, Leaves> leaves_;  // by prefix
+  KnownEnds ends_;
   std::set<std::string> resumed_;
   std::set<std::string> whole_;
   std::deque<std::string> left_lately_;

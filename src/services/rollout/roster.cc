@@ -121,6 +121,7 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
       member.was_wiped_in_late_turn = member.report.is_late && member.report.phase != Phase::passed;
     }
     seen_[name].end.on_report(context, context.members.find(name), member, *report);
+    if (has_restarted) former_->ends().forget_before_run(facts.prefix, name, report->started);
     member.report = *std::move(report);
   }
   observe(context, facts, name, member);
@@ -152,6 +153,8 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   // Behind a partition, it may have been down without a gap in what this node has of it.
   if (is_there && !member.may_be_up() && members.row(id).incarnation != seen.end.last_incarnation())
     seen.reporting_since = now;
+  if (const auto end = former_->ends().find(facts.prefix, name, context.now))
+    seen.end.on_told(context, id, member, *end);
   seen.end.on_sighting(context, id, member, is_there);
   const Time absent_since = std::min(seen.absent_since, now);
   Presence presence = presence_of(members, sighting, member, seen, now - absent_since);
@@ -228,22 +231,30 @@ void Roster::update_former(const Context& context, Facts& facts) {
 }
 
 void Roster::on_told_end(const Context& context, Facts& facts, const std::string& name, const OrderlyEnd& end) {
+  if (name == context.config.name || end.run < facts.member(name).report.started) return;
+  former_->ends().remember(facts.prefix, name, end, context.now);
   const auto found = facts.members.find(name);
   if (found == facts.members.end()) return;
+  // The table may have the end of a later run, which alone would not explain the silence of this one.
   seen_[name].end.on_told(context, context.members.find(name), found->second, end);
   observe(context, facts, name, found->second);
 }
 
-std::optional<OrderlyEnd> Roster::saved_end(const Context& context, const Facts& facts,
+std::optional<OrderlyEnd> Roster::known_end(const Context& context, const Facts& facts,
                                             const std::string& name) const {
-  const auto leave = former_->leave_of(facts.prefix, name);
-  if (!leave) return std::nullopt;
-  return OrderlyEnd{leave->run, context.now.wall - leave->at, true};
+  const auto end = former_->ends().find(facts.prefix, name, context.now);
+  if (!end || is_of_earlier_run(facts, name, *end)) return std::nullopt;
+  const Participant& member = facts.member(name);
+  if (!member.is_known()) return end;
+  const bool is_about_to_end = end->is_announced && member.presence != Presence::departed &&
+                               seen_.at(name).end.has_ended_in_order() && !member.is_silent();
+  return is_about_to_end && member.report.phase != Phase::failed ? end : std::nullopt;
 }
 
 std::optional<OrderlyEnd> Roster::end_of(const Context& context, const Facts& facts,
                                          const std::string& name) const {
-  return facts.members.contains(name) ? facts.member(name).end : saved_end(context, facts, name);
+  const std::optional<OrderlyEnd>& end = facts.member(name).end;
+  return end ? end : known_end(context, facts, name);
 }
 
 std::optional<OrderlyEnd> Roster::find_end(const Context& context, const Facts& facts,
@@ -251,17 +262,14 @@ std::optional<OrderlyEnd> Roster::find_end(const Context& context, const Facts& 
   const Participant& member = facts.member(name);
   const Report& report = member.report;
   const EndWitness& witness = seen_.at(name).end;
-  if (!member.is_known()) {
-    std::optional<OrderlyEnd> end = witness.told_end(context.now.steady);
-    if (!end || is_of_earlier_run(facts, name, *end)) end = saved_end(context, facts, name);
-    return end && is_of_earlier_run(facts, name, *end) ? std::nullopt : end;
-  }
+  const MemberId id = context.members.find(name);
+  if (!member.is_known())
+    return seems_running(context.members, id) ? std::nullopt : known_end(context, facts, name);
   // A failure must be recorded as a halt, and only the report has it.
   const bool has_failed = member.phase_in(facts.present.trial()) == Phase::failed;
   // A barred member may yet die of the version, until it has gone back.
   const bool may_still_try = member.is_barred && member.absent_for < kAbsentWait;
   if (member.presence != Presence::departed || has_failed || may_still_try) return std::nullopt;
-  const MemberId id = context.members.find(name);
   return OrderlyEnd{.run = report.started,
                     .ago = member.absent_for,
                     .has_left = !id.valid() || table::is_leaving_or_left(context.members.row(id)),
@@ -270,11 +278,11 @@ std::optional<OrderlyEnd> Roster::find_end(const Context& context, const Facts& 
 
 void Roster::update_ends(const Context& context, Facts& facts) {
   for (auto& [name, member] : facts.members) {
-    member.end = find_end(context, facts, name);
-    const bool is_new_leave =
-        member.end && member.end->has_left && member.end->run != 0 && member.end->ago < kRemembered;
-    if (is_new_leave && !former_->leave_of(facts.prefix, name))
-      former_->remember_leave(facts.prefix, name, {context.now.wall - member.end->ago, member.end->run});
+    member.end = member.is_up() ? std::nullopt : find_end(context, facts, name);
+    if (!member.end) continue;
+    const bool is_new_leave = member.end->has_left && member.end->run != 0 && member.end->ago < kRemembered;
+    // Without a report, the entry is needed for as long as the plan names the member.
+    if (is_new_leave || !member.is_known()) former_->ends().remember(facts.prefix, name, *member.end, context.now);
   }
 }
 

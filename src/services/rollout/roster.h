@@ -44,7 +44,8 @@ class Roster {
     Status status = Status::left;
     bool is_there = false;  // it is alive and reachable, and publishes a report
   };
-  std::optional<OrderlyEnd> saved_end(const Context& context, const Facts& facts, const std::string& name) const;
+  // The entry of KnownEnds, unless this node knows better.
+  std::optional<OrderlyEnd> known_end(const Context& context, const Facts& facts, const std::string& name) const;
   std::optional<OrderlyEnd> find_end(const Context& context, const Facts& facts, const std::string& name) const;
   void update_ends(const Context& context, Facts& facts);
   void update_former(const Context& context, Facts& facts);

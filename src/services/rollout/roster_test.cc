@@ -127,7 +127,7 @@ TEST_F(RolloutRosterInTrial, a_leave_from_before_this_node_started_is_asked_for_
   tell("gone", {.run = 7, .has_left = true});
   EXPECT_FALSE(asked_about().contains("gone"));
   EXPECT_EQ(roster.end_of(context(), facts, "gone").value().run, 7u);
-  EXPECT_EQ(former.saved_leaves(now().wall).size(), 1u);
+  EXPECT_EQ(former.ends().saved_leaves(now().wall).size(), 1u);
   EXPECT_TRUE(revise_plan(facts).gone.empty());
   steady += kAbsentWait;
   roster.refresh(context(), facts);
@@ -150,6 +150,24 @@ TEST_F(RolloutRosterInTrial, a_newcomer_asks_for_a_member_that_has_begun_before_
   tell("n2", {.run = 7, .is_announced = true});
   hear(table::DeadClaim{"n2", Incarnation{1}, "n3"});
   EXPECT_FALSE(halts());
+}
+
+TEST_F(RolloutRosterInTrial, an_end_that_was_told_before_the_report_counts_once_the_member_is_missed) {
+  tell("n3", {.run = 7, .is_announced = true});
+  report("n3", 7);
+  EXPECT_EQ(facts.member("n3").presence, Presence::up);
+  EXPECT_TRUE(roster.end_of(context(), facts, "n3")) << "another node may miss it sooner";
+  hear(table::DeadClaim{"n3", Incarnation{1}, "n2"});
+  EXPECT_EQ(facts.member("n3").presence, Presence::departed);
+}
+
+TEST_F(RolloutRosterInTrial, a_told_end_does_not_excuse_the_next_run) {
+  tell("n2", {.run = 7, .is_announced = true});
+  soak(8);
+  tell("n2", {.run = 7, .is_announced = true});
+  hear(table::DeadClaim{"n2", Incarnation{1}, "n3"});
+  EXPECT_TRUE(halts());
+  EXPECT_FALSE(roster.end_of(context(), facts, "n2"));
 }
 
 TEST_F(RolloutRosterInTrial, a_shutdown_right_after_the_reboot_does_not_hide_a_crash) {

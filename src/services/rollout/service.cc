@@ -140,7 +140,7 @@ std::vector<RolloutParticipant> Rollouts::read(const ReadRolloutParticipants& qu
   for (const auto& [key, tracker] : trackers_)
     append_to_saved_list(tracker.facts(), now - tracker.refreshed_at(), question.now, all);
   // They come last, so that they are the first to go if not all can be saved.
-  std::ranges::copy(former_.saved_leaves(question.now), std::back_inserter(all));
+  std::ranges::copy(former_.ends().saved_leaves(question.now), std::back_inserter(all));
   return all;
 }
 
@@ -209,7 +209,9 @@ void Rollouts::on_kv_changed(Context& context, const std::vector<std::string>& k
 void Rollouts::note_departure(const Context& context, const component::Outcome& outcome) {
   if (!context.members.contains(outcome.member)) return;
   const std::string_view name = context.members.name(outcome.member);
-  if (outcome.after == Status::alive) departures_.on_back(name);
+  const bool may_be_new_run = outcome.appeared || outcome.raised || outcome.before != Status::alive ||
+                              outcome.what == MemberChange::What::restarted;
+  if (outcome.after == Status::alive && may_be_new_run) departures_.on_back(name);
   const bool has_left = outcome.after == Status::left && !is_only_forgotten(context.members, outcome.member);
   if (has_left || context.members.has_said_farewell(outcome.member))
     departures_.on_left(context.now.steady, std::string(name));
