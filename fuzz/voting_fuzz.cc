@@ -12,5 +12,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   fuzz::again(bytes, wire::decode_rollout_departures(bytes));
   fuzz::again(bytes, wire::decode_rollout_census(bytes));
   fuzz::again(bytes, wire::decode_rollout_ends(bytes));
+  fuzz::again(bytes, wire::decode_rollout_hand_over(bytes));
   return 0;
 }

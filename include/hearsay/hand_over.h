@@ -4,7 +4,7 @@
 //   host->ask(HandOverWrites{}, 5s).value();  // throws if no other member has it
 //
 // Host::leave and the host's destructor do this by themselves; the destructor only logs a failure. They pass on
-// events, too (HandOverEvents), and log if that fails.
+// events (HandOverEvents) and what rollouts need (HandOverRollouts), too, and log if that fails.
 #pragma once
 
 #include <chrono>
@@ -26,6 +26,16 @@ struct HandOverWrites {
     std::uint64_t keys_ending_here = 0;
   };
   Duration timeout = std::chrono::seconds(3);
+};
+
+// Tells other members that this one is about to end in order, and which others it knows to have done so. Otherwise
+// a rollout (rollouts.h) may take their silence for a crash. The node must leave or stop afterwards. It ends at
+// once if the cluster has no rollouts. Errors: unreachable (this member takes part in an unfinished rollout, and
+// leaves, but no other member has confirmed that).
+struct HandOverRollouts {
+  struct Answer {};
+  bool is_leaving = false;  // false: it shuts down
+  Duration timeout = std::chrono::seconds(2);
 };
 
 // The IDs of the last changes of identities that were made on this member since its start. WatchIdentityChange

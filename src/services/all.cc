@@ -81,7 +81,8 @@ constexpr Entry kAll[] = {
           UseInvitation, ListOwnIdentityChanges, ReadIdentityFile, IdentitySaved, identity::UnknownDigest,
           identity::StartIdentities>("identity", {HearsayType::identity_news, HearsayType::identity_coming_role}),
     entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion, ReadRolloutParticipants,
-          ResumeRolloutParticipants>("rollouts", {HearsayType::rollout_departures, HearsayType::rollout_ends}),
+          ResumeRolloutParticipants, HandOverRollouts>(
+        "rollouts", {HearsayType::rollout_departures, HearsayType::rollout_hand_over}),
     entry<Readiness, AwaitReady, ReadCopyState, HasFirstCopy>("readiness", {}),
 };
 

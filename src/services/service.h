@@ -179,12 +179,13 @@ inline void pick_hearsay_peers(const component::Context& context, base::Rng& rng
 
 // Whether a member that is up may yet turn out to run hearsay. With SWIM, only a probe shows what a new member
 // runs.
+inline bool is_unprobed(const component::Context& context, MemberId id) {
+  const table::Row& row = context.members.row(id);
+  return !context.members.is_self(id) && table::is_up(row.verdict) && !row.is_plain &&
+         !component::speaks_hearsay(context, id);
+}
 inline bool has_unprobed_member(const component::Context& context) {
-  return std::ranges::any_of(context.members.order(), [&](MemberId id) {
-    const table::Row& row = context.members.row(id);
-    return !context.members.is_self(id) && table::is_up(row.verdict) && !row.is_plain &&
-           !component::speaks_hearsay(context, id);
-  });
+  return std::ranges::any_of(context.members.order(), [&](MemberId id) { return is_unprobed(context, id); });
 }
 
 // Whether this node has peers to join, or an invitation, and has met none of them.

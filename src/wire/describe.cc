@@ -282,6 +282,8 @@ struct Words {
         return told(decode_rollout_census(body));
       case HearsayType::rollout_ends:
         return told(decode_rollout_ends(body));
+      case HearsayType::rollout_hand_over:
+        return told(decode_rollout_hand_over(body));
       case HearsayType::tally:
         return told(decode_aggregation(body));
       default:
@@ -290,6 +292,7 @@ struct Words {
   }
   void tell(const RolloutCensus& m) { line.word("rollout-census").number("members=", m.members.size()); }
   void tell(const RolloutEnds& m) { line.word("rollout-ends").number("members=", m.members.size()); }
+  void tell(const RolloutHandOver& m) { line.word("rollout-hand-over").number("prefixes=", m.prefixes.size()); }
   void tell(const RolloutDepartures& m) { line.word("rollout-departures").number("members=", m.members.size()); }
   void tell(const StateHash& m) {
     line.word("state-hash").name("", m.sender);

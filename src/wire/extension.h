@@ -118,9 +118,10 @@ enum class HearsayType : std::uint8_t {
   identity_hello = 68,
   identity_offers = 69,
   identity_coming_role = 70,
-  rollout_departures = 72,  // these three: rollouts.h
+  rollout_departures = 72,  // these four: rollouts.h
   rollout_census = 73,
   rollout_ends = 74,
+  rollout_hand_over = 75,
   // Serf's messages that a service handles, as Serf's type + 0xf0. They are never sent in this form.
   serf_user_event = 0xf3,
   serf_query = 0xf4,

@@ -1,4 +1,4 @@
-// The messages of rollouts (departures.h, census.h and missed_ends.h in services/rollout).
+// The messages of rollouts (departures.h, census.h, missed_ends.h and hand_over.h in services/rollout).
 #pragma once
 
 #include <string_view>
@@ -56,13 +56,30 @@ struct RolloutEnds {
   std::vector<Member> members{};
 };
 
+// 75, on a stream: "I am about to end, so remember this for me." The sender (with its length u8 first),
+// `is_witness` u8, the departures as in message 72, count u16, and for each prefix its text (with its length u16
+// first) and its members as in message 74. The lists of the answer are empty.
+struct RolloutHandOver {
+  static constexpr std::size_t kPrefixesMax = 256;
+  struct Prefix {
+    std::string_view prefix;
+    std::vector<RolloutEnds::Member> members{};
+  };
+  std::string_view sender;
+  bool is_witness = false;         // in the answer: the sender keeps running, so others can ask it
+  RolloutDepartures departures{};  // with the seconds since each
+  std::vector<Prefix> prefixes{};
+};
+
 // Writes the whole user message, including memberlist's type byte.
 void encode(ByteWriter& out, const RolloutDepartures& message);
 void encode(ByteWriter& out, const RolloutCensus& message);
 void encode(ByteWriter& out, const RolloutEnds& message);
+void encode(ByteWriter& out, const RolloutHandOver& message);
 // The payload without kHearsayUserType and HearsayType. Appended fields are ignored. Errors: truncated, malformed.
 Decoded<RolloutDepartures> decode_rollout_departures(ByteView body);
 Decoded<RolloutCensus> decode_rollout_census(ByteView body);
 Decoded<RolloutEnds> decode_rollout_ends(ByteView body);
+Decoded<RolloutHandOver> decode_rollout_hand_over(ByteView body);
 
 }  // namespace hearsay::wire

@@ -56,7 +56,7 @@ class Core : public std::enable_shared_from_this<Core> {
   // Passes on what only this node has: writes, files, and changes of identities. Logs a warning for each kind that
   // no other member has confirmed, and ends with the first of them (Errc::unreachable). In
   // runtime/host/hand_over.cc.
-  void hand_over(Host::Done done);
+  void hand_over(Host::Done done, bool is_leaving = false);
   void hand_over_only_files(Host::Done done);
   // Hands over, and then leaves, whether that has succeeded or not.
   void leave(Host::Done done);
@@ -115,6 +115,7 @@ class Core : public std::enable_shared_from_this<Core> {
   class Ending;
   void hand_over_events(const std::shared_ptr<Ending>& ending);
   void hand_over_writes(const std::shared_ptr<Ending>& ending);
+  void hand_over_rollouts(const std::shared_ptr<Ending>& ending, bool is_leaving);
   void hand_over_verdicts(const std::shared_ptr<Ending>& ending);
   void hand_over_identities(const std::shared_ptr<Ending>& ending);
   void hand_over_files(const std::shared_ptr<Ending>& ending);

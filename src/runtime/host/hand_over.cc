@@ -51,7 +51,7 @@ class Core::Ending {
 
 bool Core::has_left() const { return !lifetime_.is_stopping() && !defunct_ && pooled_->node().info().has_left; }
 
-void Core::hand_over(Host::Done done) {
+void Core::hand_over(Host::Done done, bool is_leaving) {
   const auto ending = std::make_shared<Ending>(*this, std::move(done));
   ending->begin_part();  // so that it does not end before all parts have begun
   if (has_left()) {
@@ -59,6 +59,7 @@ void Core::hand_over(Host::Done done) {
   } else if (!lifetime_.is_stopping() && !defunct_) {
     hand_over_events(ending);
     hand_over_writes(ending);
+    hand_over_rollouts(ending, is_leaving);
     ending->begin_part();
     hand_over_verdicts(ending);
     hand_over_identities(ending);
@@ -96,6 +97,17 @@ void Core::hand_over_events(const std::shared_ptr<Ending>& ending) {
   command([](CommandId id) { return Ask(id, HandOverEvents{}); },
           [this, ending](const Result<std::uint32_t>& end) {
             if (!end && (end.error().code == Errc::timed_out || end.error().code == Errc::too_large))
+              callbacks().log(LogLevel::warning, describe(end.error()));
+            ending->end_part();
+          });
+}
+
+// No data is lost, so a failure is only logged.
+void Core::hand_over_rollouts(const std::shared_ptr<Ending>& ending, bool is_leaving) {
+  ending->begin_part();
+  command([is_leaving](CommandId id) { return Ask(id, HandOverRollouts{is_leaving}); },
+          [this, ending](const Result<std::uint32_t>& end) {
+            if (!end && end.error().code == Errc::unreachable)
               callbacks().log(LogLevel::warning, describe(end.error()));
             ending->end_part();
           });
@@ -145,7 +157,7 @@ void Core::repeat_soon(void (Core::*part)(const std::shared_ptr<Ending>&), const
 }
 
 void Core::leave(Host::Done done) {
-  hand_over([this, done = std::move(done)](const Result<std::uint32_t>& handed) {
+  const auto announce = [this, done = std::move(done)](const Result<std::uint32_t>& handed) {
     const bool had_left = has_left();
     if (!had_left) lost_at_leave_ = handed ? std::nullopt : std::optional(handed.error());
     command([](CommandId id) { return Leave{id}; },
@@ -154,7 +166,8 @@ void Core::leave(Host::Done done) {
               const bool is_gone = left || left.error().code == Errc::unreachable;
               if (done) done(is_gone && !handed && !had_left ? handed : left);
             });
-  });
+  };
+  hand_over(announce, /*is_leaving=*/true);
 }
 
 }  // namespace hearsay::host

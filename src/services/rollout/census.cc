@@ -6,8 +6,8 @@
 #include "services/rollout/permission.h"
 #include "services/rollout/queue.h"
 #include "services/rollout/replacements.h"
+#include "services/rollout/witnesses.h"
 #include "wire/encoded.h"
-#include "wire/state.h"
 
 namespace hearsay::services::rollout {
 namespace {
@@ -69,9 +69,7 @@ MemberId Census::pick_peer(const Context& context, const Facts& facts) const {
 void Census::ask(Context& context, const Facts& facts, MemberId member, Asked asked) {
   const std::string key = report_key(facts.prefix);
   const Bytes request = wire::encoded(wire::RolloutCensus{key});
-  const StreamId stream =
-      context.out.request(context.members.address(member), context.after(context.config.swim.stream_timeout),
-                          wire::OnStream{ByteView(request).subspan(1)});
+  const StreamId stream = send_request(context, member, request);
   if (requests_.size() == kCensusRequestsKept) requests_.erase(requests_.begin());
   const std::string name(context.members.name(member));
   requests_.push_back({stream, asked, permission_of(context, name, facts.prefix) == Permission::allowed});

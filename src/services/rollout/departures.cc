@@ -2,8 +2,9 @@
 
 #include <algorithm>
 
+#include "services/rollout/queue.h"
+#include "services/rollout/witnesses.h"
 #include "wire/encoded.h"
-#include "wire/state.h"
 
 namespace hearsay::services::rollout {
 
@@ -15,6 +16,12 @@ constexpr Duration kAskingStep = std::chrono::milliseconds(500);
 constexpr Duration kAskedAgainAfter = std::chrono::seconds(30);
 // A member may have been saved as up for so long after its leave.
 constexpr Duration kLeaveUnnoticed = std::chrono::minutes(1);
+constexpr std::size_t kDeparturesHandedOver = 256;
+
+// An older leave was that of another machine with the same name.
+std::chrono::seconds leave_age_max(WallTime last_up, WallTime now) {
+  return std::chrono::ceil<std::chrono::seconds>(now - last_up + LastUpStep(1) + kLeaveUnnoticed);
+}
 
 }  // namespace
 
@@ -42,7 +49,36 @@ void Departures::on_request(Context& context, StreamId stream, const wire::Rollo
     if (left != left_at_.end() && context.now.steady - left->second <= std::chrono::seconds(member.within_seconds))
       answer.members.push_back(member);
   }
-  context.out.answer(stream, wire::OnStream{ByteView(wire::encoded(answer)).subspan(1)});
+  send_answer(context, stream, wire::encoded(answer));
+}
+
+wire::RolloutDepartures Departures::latest(Time now) const {
+  std::vector<wire::RolloutDepartures::Member> members;
+  for (const auto& [name, at] : left_at_) {
+    if (now - at < kAbsenceCounted)
+      members.push_back(
+          {name, static_cast<std::uint32_t>(std::chrono::ceil<std::chrono::seconds>(now - at).count())});
+  }
+  std::ranges::stable_sort(members, {}, &wire::RolloutDepartures::Member::within_seconds);
+  members.resize(std::min(members.size(), kDeparturesHandedOver));
+  return {members};
+}
+
+void Departures::on_hand_over(const Context& context, const wire::RolloutHandOver& message) {
+  std::map<std::string, WallTime, std::less<>> last_up;
+  for (const RolloutParticipant& former : former_->counted(context.now.wall))
+    last_up[former.name] = std::max(last_up[former.name], former.last_up);
+  for (const auto& [name, seconds] : message.departures.members) {
+    const Duration ago = std::chrono::seconds(seconds);
+    // The sender may have missed a return. So its word counts only where this node has no news of its own.
+    const MemberId id = context.members.find(name);
+    const bool has_own_news = left_at_.contains(name) || (id.valid() && context.members.row(id).incarnation != 0);
+    const auto former = last_up.find(name);
+    const bool was_up_later = former != last_up.end() && ago > leave_age_max(former->second, context.now.wall);
+    if (!has_own_news && !was_up_later && ago <= kAbsenceCounted)
+      on_left(context.now.steady - ago, std::string(name));
+  }
+  on_left(context.now.steady, std::string(message.sender));
 }
 
 void Departures::ask_next(Context& context, const std::vector<MemberId>& witnesses) {
@@ -58,12 +94,10 @@ void Departures::ask_next(Context& context, const std::vector<MemberId>& witness
   wire::RolloutDepartures request;
   for (const RolloutParticipant& former : missed) {
     if (request.members.size() == wire::RolloutDepartures::kMembersMax) break;
-    const auto within = std::chrono::ceil<std::chrono::seconds>(context.now.wall - former.last_up + LastUpStep(1) +
-                                                                kLeaveUnnoticed);
+    const auto within = leave_age_max(former.last_up, context.now.wall);
     request.members.push_back({former.name, static_cast<std::uint32_t>(std::max<std::int64_t>(within.count(), 0))});
   }
-  context.out.request(context.members.address(*next), context.after(context.config.swim.stream_timeout),
-                      wire::OnStream{ByteView(wire::encoded(request)).subspan(1)});
+  send_request(context, *next, wire::encoded(request));
 }
 
 void Departures::stop_asking() {

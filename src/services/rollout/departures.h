@@ -21,6 +21,9 @@ class Departures {
   // Another machine may have got the name.
   void on_back(std::string_view name);
   void on_request(component::Context& context, StreamId stream, const wire::RolloutDepartures& request) const;
+  // For a hand-over: the latest ones, with the seconds since each. The names are valid until the next change.
+  wire::RolloutDepartures latest(Time now) const;
+  void on_hand_over(const component::Context& context, const wire::RolloutHandOver& message);
 
   // Asks the next of these members, if that is due. Call it for as long as former participants are missed.
   void ask_next(component::Context& context, const std::vector<MemberId>& witnesses);

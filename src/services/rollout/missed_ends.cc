@@ -1,33 +1,18 @@
 #include "services/rollout/missed_ends.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "services/rollout/own_view.h"
-#include "services/rollout/permission.h"
+#include "services/rollout/witnesses.h"
 #include "wire/encoded.h"
 #include "wire/rollouts.h"
-#include "wire/state.h"
 
 namespace hearsay::services::rollout {
 namespace {
 
-// At once, because a halt waits only for the first answers.
-constexpr std::size_t kWitnessesAsked = 3;
 constexpr Duration kEndsPauseMin = std::chrono::milliseconds(500);
 constexpr Duration kEndsPauseMax = std::chrono::seconds(16);
-
-// Only a member that may take part is believed, because its word lets a version go on to the next member.
-bool can_bear_witness(const Context& context, const Facts& facts, MemberId id) {
-  const table::MemberTable& members = context.members;
-  if (members.is_self(id) || !is_seen(members, id)) return false;
-  const std::string name(members.name(id));
-  const Participant& member = facts.member(name);
-  const bool is_of_old_release = member.is_known() && member.report.format < kReportFormat;
-  return !is_of_old_release && (members.is_far(id) || component::speaks_hearsay(context, id)) &&
-         permission_of(context, name, facts.prefix) == Permission::allowed;
-}
 
 }  // namespace
 
@@ -53,17 +38,12 @@ std::set<std::string> silent_members(const Context& context, const Facts& facts,
   return names;
 }
 
-// Members take turns. The one that was heard last is first, because others may be behind a cut.
+// Members take turns.
 std::vector<MemberId> MissedEnds::pick_witnesses(const Context& context, const Facts& facts) const {
-  std::vector<MemberId> witnesses;
-  for (const MemberId id : context.members.order()) {
-    if (can_bear_witness(context, facts, id)) witnesses.push_back(id);
-  }
-  std::ranges::stable_sort(witnesses, {}, [&](MemberId id) {
-    const auto asked = asked_at_.find(id);
-    return std::pair(asked == asked_at_.end() ? Time::min() : asked->second,
-                     context.now.steady - context.members.row(id).last_contact);
-  });
+  std::vector<MemberId> witnesses =
+      members_by_last_contact(context, [&](MemberId id) { return can_bear_witness(context, facts, id); });
+  std::ranges::stable_sort(witnesses, {},
+                           [&](MemberId id) { return asked_at_.contains(id) ? asked_at_.at(id) : Time::min(); });
   witnesses.resize(std::min(witnesses.size(), kWitnessesAsked));
   return witnesses;
 }
@@ -84,8 +64,7 @@ void MissedEnds::maybe_ask(Context& context, const Facts& facts, std::set<std::s
   const Bytes message = wire::encoded(request);
   for (const MemberId witness : pick_witnesses(context, facts)) {
     asked_at_[witness] = context.now.steady;
-    context.out.request(context.members.address(witness), context.after(context.config.swim.stream_timeout),
-                        wire::OnStream{ByteView(message).subspan(1)});
+    send_request(context, witness, message);
   }
 }
 

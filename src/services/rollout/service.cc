@@ -9,8 +9,8 @@
 #include "services/rollout/member_rows.h"
 #include "services/rollout/orders.h"
 #include "services/rollout/saved_list.h"
+#include "services/rollout/witnesses.h"
 #include "wire/encoded.h"
-#include "wire/state.h"
 
 namespace hearsay::services::rollout {
 namespace {
@@ -245,6 +245,7 @@ bool Rollouts::on_message(Context& context, const Origin& origin, wire::HearsayT
   }
   if (type == wire::HearsayType::rollout_census) return on_census(context, origin, body);
   if (type == wire::HearsayType::rollout_ends) return on_ends(context, origin, body);
+  if (type == wire::HearsayType::rollout_hand_over) return on_hand_over(context, origin, body);
   return on_departures(context, origin, body);
 }
 
@@ -259,7 +260,7 @@ bool Rollouts::on_census(Context& context, const Origin& origin, ByteView body) 
   wire::RolloutCensus answer;
   if (tracker != trackers_.end()) answer = tracker->second.answer_census(context);
   answer.key = message->key;
-  context.out.answer(origin.stream, wire::OnStream{ByteView(wire::encoded(answer)).subspan(1)});
+  send_answer(context, origin.stream, wire::encoded(answer));
   return true;
 }
 
@@ -268,12 +269,12 @@ bool Rollouts::on_ends(Context& context, const Origin& origin, ByteView body) {
   if (readable(context, message) == nullptr) return false;
   const auto tracker = trackers_.find(std::string(message->key));
   if (origin.answers_us()) {
-    if (tracker != trackers_.end()) tracker->second.on_ends(context, *message);
+    if (tracker != trackers_.end()) tracker->second.on_ends(context, message->members);
     return true;
   }
   const wire::RolloutEnds answer =
       tracker == trackers_.end() ? wire::RolloutEnds{message->key} : tracker->second.answer_ends(context, *message);
-  context.out.answer(origin.stream, wire::OnStream{ByteView(wire::encoded(answer)).subspan(1)});
+  send_answer(context, origin.stream, wire::encoded(answer));
   return true;
 }
 
@@ -296,6 +297,9 @@ void Rollouts::on_outcome(Context& context, const component::Outcome& outcome) {
       outcome.after != Status::alive) {
     for (const auto& [prefix, session] : sessions_) publish(context, session.report());
   }
+  // A node may join again after its leave.
+  if (context.members.is_self(outcome.member) && outcome.before != Status::alive && outcome.after == Status::alive)
+    life_ = Life::running;
   for (auto& [name, tracker] : trackers_) tracker.on_outcome(context, outcome);
 }
 
@@ -329,10 +333,11 @@ void Rollouts::on_time(Context& context) {
   for (auto& [name, tracker] : trackers_) tracker.on_time(context);
   end_deserted_trackers(context);
   ask_for_departures(context);
+  if (context.now.steady >= hand_over_.next_deadline()) continue_hand_over(context);
 }
 
 Time Rollouts::next_deadline() const {
-  Time next = departures_.next_deadline();
+  Time next = std::min(departures_.next_deadline(), hand_over_.next_deadline());
   for (const auto& [prefix, session] : sessions_) next = std::min(next, session.deadline());
   for (const auto& [name, tracker] : trackers_) next = std::min(next, tracker.next_deadline());
   return next;

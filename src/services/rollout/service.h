@@ -4,6 +4,7 @@
 #pragma once
 
 #include "services/rollout/departures.h"
+#include "services/rollout/hand_over.h"
 #include "services/rollout/session.h"
 #include "services/rollout/tracker.h"
 
@@ -17,11 +18,15 @@ class Rollouts final : public Service {
   void on_command(Context& context, CommandId id, const ControlRollout& control);
   void on_command(Context& context, CommandId id, const ListRollouts& list);
   void on_command(Context& context, CommandId id, const ResumeRolloutParticipants& last);
+  void on_command(Context& context, CommandId id, const HandOverRollouts& command);
   std::vector<RolloutParticipant> read(const ReadRolloutParticipants& question, Time now) const;
   ReadRolloutVersion::Answer read(const ReadRolloutVersion& question, Time now) const;
 
   void meet(ServiceRegistry& registry) override { registry_ = &registry; }
   bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) override;
+  void on_stream_end(Context& context, StreamId stream, const std::string& /*why*/) override {
+    hand_over_.on_stream_end(context, stream);
+  }
   void on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) override;
   void on_kv_changed(Context& context, const std::vector<std::string>& keys) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
@@ -47,6 +52,16 @@ class Rollouts final : public Service {
   void track_recorded_prefixes(const std::vector<std::string>& changed_keys);
   void publish(Context& context, const Report& report);
 
+  // In service_hand_over.cc.
+  std::optional<Error> error_of_unheard_leave(const Context& context);
+  EndsByPrefix ends_to_hand_over(const Context& context);
+  void continue_hand_over(Context& context);
+  bool on_hand_over(Context& context, const Origin& origin, ByteView body);
+  void take_over_ends(const Context& context, const std::string& sender, const wire::RolloutHandOver::Prefix& ends);
+
+  enum class Life : std::uint8_t { running, shutting_down, leaving };
+  Life life_ = Life::running;
+  HandOver hand_over_;
   ServiceRegistry* registry_ = nullptr;
   FormerParticipants former_;
   Departures departures_{former_};

@@ -127,6 +127,14 @@ void Session::on_barred() {
   deadline_ = kNever;
 }
 
+bool Session::can_vouch_for_end(const Facts& facts) const {
+  if (report_.phase == Phase::failed || has_crashed_after_passing_ || !report_.unknown_trial.empty()) return false;
+  // Only the plan can tell a new machine that it has the name of one which the version may have killed.
+  const bool has_records =
+      facts.blocked_by != Rollout::Cause::incomplete || (report_.is_resumed() && !facts.good.version.empty());
+  return has_records && !may_have_forgotten_trial(facts, self_);
+}
+
 void Session::move(const Input& in, Event event) {
   if (!apply_event(report_, event)) return;
   since_ = in.now;

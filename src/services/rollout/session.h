@@ -40,6 +40,8 @@ class Session {
   void on_silence(const std::string& good);
   // This member's role no longer allows it to take part.
   void on_barred();
+  // Whether others may continue without this member on its mere word that it ends. They may lack its report.
+  bool can_vouch_for_end(const Facts& facts) const;
   Time deadline() const { return deadline_; }
   // This node was paused, so it could take no steps.
   void extend(Time now) { deadline_ = std::max(deadline_, later(now, kStepMax)); }

@@ -10,6 +10,7 @@
 #include "services/kv/questions.h"
 #include "services/readiness/questions.h"
 #include "services/rollout/plan.h"
+#include "services/rollout/witnesses.h"
 
 namespace hearsay::services::rollout {
 namespace {
@@ -284,21 +285,23 @@ wire::RolloutEnds Tracker::answer_ends(const Context& context, const wire::Rollo
   refresh(context);
   wire::RolloutEnds answer{request.key};
   for (const auto& asked : request.members) {
-    const auto end = roster_.end_of(context, facts_, std::string(asked.name));
-    if (!end) continue;
-    const auto seconds = std::clamp<std::int64_t>(end->ago / std::chrono::seconds(1), 0, UINT32_MAX);
-    answer.members.push_back(
-        {asked.name, end->run, static_cast<std::uint32_t>(seconds), end->has_left, end->is_announced});
+    if (const auto end = roster_.end_of(context, facts_, std::string(asked.name)))
+      answer.members.push_back(to_wire(asked.name, *end));
   }
   return answer;
 }
 
-void Tracker::on_ends(const Context& context, const wire::RolloutEnds& answer) {
-  for (const auto& told : answer.members) {
-    const OrderlyEnd end{told.run, std::chrono::seconds(told.seconds_ago), told.has_left, told.is_announced};
-    roster_.on_told_end(context, facts_, std::string(told.name), end);
+void Tracker::on_ends(const Context& context, const std::vector<wire::RolloutEnds::Member>& ends) {
+  for (const auto& told : ends) roster_.on_told_end(context, facts_, std::string(told.name), from_wire(told));
+  if (!ends.empty()) note_change(context);
+}
+
+void Tracker::update_with_own_view(const Context& context, EndsByName& ends) {
+  refresh(context);
+  for (const auto& [name, member] : facts_.members) {
+    ends.erase(name);
+    if (const auto end = roster_.end_of(context, facts_, name)) ends.emplace(name, *end);
   }
-  if (!answer.members.empty()) note_change(context);
 }
 
 void Tracker::on_time(Context& context) {

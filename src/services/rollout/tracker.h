@@ -26,7 +26,9 @@ class Tracker {
   void on_census(const Context& context, StreamId stream, const wire::RolloutCensus& answer);
   // The answer refers to the key and the names in the request.
   wire::RolloutEnds answer_ends(const Context& context, const wire::RolloutEnds& request);
-  void on_ends(const Context& context, const wire::RolloutEnds& answer);
+  void on_ends(const Context& context, const std::vector<wire::RolloutEnds::Member>& ends);
+  // Adds the ends that this node has seen, and removes those that it doubts.
+  void update_with_own_view(const Context& context, EndsByName& ends);
 
   // Brings the facts and verdicts up to date.
   void refresh(const Context& context);

@@ -64,14 +64,18 @@ bool Agents::rejoin(Place place) {
   return true;
 }
 
-void Agents::hand_over_writes(Place place, std::function<void()> done) {
+void Agents::hand_over(Place place, bool is_leaving, std::function<void()> done) {
+  const auto end_part = [this, place, parts = std::make_shared<int>(2), done = std::move(done)] {
+    if (--*parts == 0) later(place, {}, done);
+  };
   for (const auto& feature : features_) feature->on_handing_over(place);
-  ask(place, HandOverWrites{}, [this, place, done = std::move(done)](const CommandDone& end) {
+  ask(place, HandOverWrites{}, [this, place, end_part](const CommandDone& end) {
     for (const auto& feature : features_) {
       if (!end.error) feature->on_handed_over(place);
     }
-    later(place, {}, done);
+    end_part();
   });
+  ask(place, HandOverRollouts{is_leaving}, [end_part](const CommandDone&) { end_part(); });
 }
 
 void Agents::stop(Place place, std::function<void()> end) {
@@ -84,7 +88,7 @@ void Agents::stop(Place place, std::function<void()> end) {
     later(place, rng_.within(std::chrono::milliseconds(200)), end);
   };
   ask(place, HandOverEvents{}, [this, place, one_done](const CommandDone&) { later(place, {}, one_done); });
-  hand_over_writes(place, one_done);
+  hand_over(place, /*is_leaving=*/false, one_done);
 }
 
 void Agents::on_end(Place place, bool in_order) {

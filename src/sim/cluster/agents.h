@@ -74,7 +74,7 @@ class Agents final : public SimulatedCluster::Driver {
   // The node has just started. Returns whether it has remembered peers, which it joins.
   bool rejoin(Place place);
   // `done` may give inputs to the node.
-  void hand_over_writes(Place place, std::function<void()> done);
+  void hand_over(Place place, bool is_leaving, std::function<void()> done);
   // Hands over its events and writes, and saves. Then `end` is to end the process.
   void stop(Place place, std::function<void()> end);
   void on_end(Place place, bool in_order);

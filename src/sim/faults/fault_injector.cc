@@ -410,7 +410,7 @@ void FaultInjector::leave(Place place) {
   actors_[place].leaves = ++commands_;
   measurements_.on_leave(place, cluster_.elapsed());
   const auto announce = [this, place, id = CommandId{commands_}] { cluster_.command(place, Leave{id}); };
-  agents_ ? agents_->hand_over_writes(place, announce) : announce();
+  agents_ ? agents_->hand_over(place, /*is_leaving=*/true, announce) : announce();
 }
 
 void FaultInjector::change_tags(Place place) {

@@ -1,0 +1,64 @@
+#include "services/rollout/hand_over.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "services/rollout/witnesses.h"
+
+namespace hearsay::services::rollout {
+
+using component::Context;
+
+namespace {
+
+// When a whole fleet stops, each member would otherwise try all the others.
+constexpr std::size_t kHandOverTriesMax = 32;
+// After this time, further members are asked, or one confirmation is enough.
+constexpr Duration kHandOverPatience = std::chrono::milliseconds(250);
+
+}  // namespace
+
+void HandOver::begin(const Context& context, CommandId id, const HandOverRollouts& command,
+                     std::optional<Error> if_unheard) {
+  commands_.push_back(id);
+  if_unheard_ = std::move(if_unheard);
+  deadline_ = std::min(deadline_, context.after(std::max(command.timeout, Duration{})));
+  due_ = context.now.steady;
+}
+
+void HandOver::proceed(Context& context, const Witnesses& witnesses, ByteView message) {
+  const Time now = context.now.steady;
+  if (confirmed_ >= kWitnessesAsked || now >= deadline_) return finish(context);
+  const std::size_t expected = confirmed_ + (now - asked_at_ < kHandOverPatience ? streams_.size() : 0);
+  std::size_t wanted = kWitnessesAsked - std::min(expected, kWitnessesAsked);
+  for (const MemberId witness : witnesses.members) {
+    if (wanted == 0 || asked_.size() == kHandOverTriesMax) break;
+    if (!asked_.insert(witness).second) continue;
+    streams_.push_back(send_request(context, witness, message));
+    asked_at_ = now;
+    --wanted;
+  }
+  if (streams_.empty() && (confirmed_ > 0 || !witnesses.may_grow)) return finish(context);
+  due_ = std::min(deadline_, context.after(kHandOverPatience));
+}
+
+void HandOver::on_answer(const Context& context, StreamId stream, bool is_witness) {
+  if (std::erase(streams_, stream) == 0) return;
+  if_unheard_.reset();  // even a member that ends saves a leave
+  due_ = context.now.steady;
+  if (!is_witness) return;
+  ++confirmed_;
+  deadline_ = std::min(deadline_, context.after(kHandOverPatience));
+}
+
+void HandOver::on_stream_end(const Context& context, StreamId stream) {
+  if (std::erase(streams_, stream) > 0) due_ = context.now.steady;
+}
+
+void HandOver::finish(Context& context) {
+  for (const CommandId command : commands_)
+    if_unheard_ ? refuse(context, command, *if_unheard_) : done<HandOverRollouts>(context, command, {});
+  *this = {};
+}
+
+}  // namespace hearsay::services::rollout

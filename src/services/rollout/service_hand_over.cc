@@ -1,0 +1,124 @@
+// The part of the service that says what a node hands over, and what the receiver believes (hand_over.h).
+#include <algorithm>
+
+#include "services/rollout/permission.h"
+#include "services/rollout/service.h"
+#include "services/rollout/witnesses.h"
+#include "wire/encoded.h"
+
+namespace hearsay::services::rollout {
+namespace {
+
+// Of all prefixes together, which makes about 30 kB. Each has its share, and the latest ends come first.
+constexpr std::size_t kEndsHandedOver = 1024;
+
+std::vector<wire::RolloutHandOver::Prefix> latest_ends(const EndsByPrefix& ends, const std::string& self) {
+  std::vector<wire::RolloutHandOver::Prefix> prefixes;
+  const std::size_t count = std::min(ends.size(), wire::RolloutHandOver::kPrefixesMax);
+  for (const auto& [prefix, by_name] : ends) {
+    if (prefixes.size() == count) break;
+    std::vector<wire::RolloutEnds::Member> members;
+    for (const auto& [name, end] : by_name) members.push_back(to_wire(name, end));
+    std::ranges::stable_sort(members, {},
+                             [&](const auto& end) { return std::pair(end.name != self, end.seconds_ago); });
+    members.resize(std::min(members.size(), kEndsHandedOver / count));
+    prefixes.push_back({prefix, std::move(members)});
+  }
+  return prefixes;
+}
+
+}  // namespace
+
+void Rollouts::on_command(Context& context, CommandId id, const HandOverRollouts& command) {
+  life_ = command.is_leaving ? Life::leaving : std::max(life_, Life::shutting_down);
+  if (trackers_.empty() && former_.ends().recent(context.now).empty())
+    return done<HandOverRollouts>(context, id, {});
+  hand_over_.begin(context, id, command, command.is_leaving ? error_of_unheard_leave(context) : std::nullopt);
+  continue_hand_over(context);
+}
+
+// A member that shuts down reports again when it returns, but one that has left never does.
+std::optional<Error> Rollouts::error_of_unheard_leave(const Context& context) {
+  const std::string& self = context.config.name;
+  for (const auto& [prefix, session] : sessions_) {
+    Tracker& tracker = trackers_.at(report_key(prefix));
+    tracker.refresh(context);
+    const Facts& facts = tracker.facts();
+    if (facts.present.version.empty() || facts.is_present_good() || facts.present.halt) continue;
+    return Error{Errc::unreachable,
+                 "no other member has confirmed that this one leaves during the rollout of " + prefix,
+                 "if the rollout waits for it later, run `hearsay rollout skip " + prefix + " " + self + "`"};
+  }
+  return std::nullopt;
+}
+
+EndsByPrefix Rollouts::ends_to_hand_over(const Context& context) {
+  EndsByPrefix ends = former_.ends().recent(context.now);
+  for (auto& [key, tracker] : trackers_) tracker.update_with_own_view(context, ends[tracker.facts().prefix]);
+  for (const auto& [prefix, session] : sessions_) {
+    if (!session.can_vouch_for_end(trackers_.at(report_key(prefix)).facts())) continue;
+    ends[prefix][context.config.name] = {
+        .run = session.report().started, .has_left = life_ == Life::leaving, .is_announced = true};
+  }
+  std::erase_if(ends, [](const auto& entry) { return entry.second.empty(); });
+  return ends;
+}
+
+// The message is made again each time, because other members may have handed over to this one meanwhile.
+void Rollouts::continue_hand_over(Context& context) {
+  const EndsByPrefix ends = ends_to_hand_over(context);
+  const std::string& self = context.config.name;
+  const wire::RolloutHandOver message{
+      .sender = self, .departures = departures_.latest(context.now.steady), .prefixes = latest_ends(ends, self)};
+  const Facts without_reports{ends.empty() ? "" : ends.begin()->first};
+  const auto is_witness = [&](MemberId id) {
+    const auto is_witness_for = [&](const auto& entry) {
+      const Facts& facts = entry.second.facts();
+      return (sessions_.empty() || sessions_.contains(facts.prefix)) && can_bear_witness(context, facts, id);
+    };
+    return trackers_.empty() ? can_bear_witness(context, without_reports, id)
+                             : std::ranges::any_of(trackers_, is_witness_for);
+  };
+  const auto unprobed = members_by_last_contact(context, [&](MemberId id) {
+    return is_unprobed(context, id) && seems_running(context.members, id) && !is_witness(id);
+  });
+  if (!unprobed.empty()) registry_->request_probe(unprobed.front());
+  hand_over_.proceed(context, {members_by_last_contact(context, is_witness), !unprobed.empty()},
+                     wire::encoded(message));
+}
+
+bool Rollouts::on_hand_over(Context& context, const Origin& origin, ByteView body) {
+  const auto message = wire::decode_rollout_hand_over(body);
+  if (readable(context, message) == nullptr) return false;
+  if (origin.answers_us()) {
+    hand_over_.on_answer(context, origin.stream, message->is_witness);
+    return true;
+  }
+  const std::string sender(message->sender);
+  if (sender == context.config.name || !origin.may_be_from(sender)) {
+    context.counters.add(Count::dropped_unexpected);
+    return false;
+  }
+  former_.expire(context.now.wall);
+  departures_.on_hand_over(context, *message);
+  for (const auto& ends : message->prefixes) take_over_ends(context, sender, ends);
+  for (auto& [key, tracker] : trackers_) tracker.note_change(context);
+  // If this node hears of the sender only later, it takes that for a return, and forgets the end.
+  const bool is_witness = life_ == Life::running && context.members.find(sender).valid();
+  send_answer(context, origin.stream, wire::encoded(wire::RolloutHandOver{context.config.name, is_witness}));
+  return true;
+}
+
+void Rollouts::take_over_ends(const Context& context, const std::string& sender,
+                              const wire::RolloutHandOver::Prefix& ends) {
+  const std::string prefix(ends.prefix);
+  if (fault_of(StepRollout{prefix, "1"}) || permission_of(context, sender, prefix) != Permission::allowed) return;
+  if (const auto tracker = trackers_.find(report_key(prefix)); tracker != trackers_.end())
+    return tracker->second.on_ends(context, ends.members);
+  for (const auto& told : ends.members) {
+    if (told.name != context.config.name)
+      former_.ends().remember(prefix, std::string(told.name), from_wire(told), context.now);
+  }
+}
+
+}  // namespace hearsay::services::rollout
