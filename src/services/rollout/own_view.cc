@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "services/rollout/leave_witness.h"
 #include "services/rollout/queue.h"
 
 namespace hearsay::services::rollout {
@@ -158,6 +159,35 @@ void find_unheard_members(const Context& context, Facts& facts) {
   add_doubts_of_others(context, facts);
 }
 
+// The last member that this node had contact with has left or shut down. So the network still worked after the
+// others had fallen silent.
+bool was_left_alone(const Context& context, const Facts& facts) {
+  Duration since_departure = Duration::max();
+  Duration since_loss = Duration::max();
+  const auto note = [&](bool is_orderly, Duration ago) {
+    Duration& latest = is_orderly ? since_departure : since_loss;
+    latest = std::min(latest, ago);
+  };
+  // The absence of a member whose sync has stopped says nothing about its agent.
+  const auto is_followed = [](const Participant& member) {
+    return member.is_known() && member.presence != Presence::stopped;
+  };
+  for (const auto& [name, member] : facts.members) {
+    if (is_followed(member) && !member.is_up()) note(member.has_departed(), member.absent_for);
+  }
+  const table::MemberTable& members = context.members;
+  for (const MemberId id : members.order()) {
+    const table::Row& row = members.row(id);
+    const bool is_only_saved = row.incarnation == 0;
+    if (is_seen(members, id) || is_only_saved || is_followed(facts.member(std::string(members.name(id))))) continue;
+    // A member that has shut down is declared failed much later, so its time says nothing.
+    if (!members.has_said_farewell(id))
+      note(table::is_leaving_or_left(row) && !is_only_forgotten(members, id),
+           context.now.steady - row.status_since);
+  }
+  return since_departure <= since_loss;
+}
+
 // Compares the members that this node still sees with those that it has lost in the same incident.
 void weigh_losses(const Context& context, Facts& facts) {
   Duration incident = kSameIncident;
@@ -187,7 +217,7 @@ void weigh_losses(const Context& context, Facts& facts) {
   facts.sees_writer = writer.valid() && is_seen(members, writer);
   facts.is_in_minority = lost > seen;
   facts.is_alone = members.up() <= 1;
-  facts.is_cut_off = lost > 0 && facts.is_alone;
+  facts.is_cut_off = lost > 0 && facts.is_alone && !was_left_alone(context, facts);
 }
 
 }  // namespace

@@ -170,6 +170,19 @@ TEST_F(RolloutRosterInTrial, a_told_end_does_not_excuse_the_next_run) {
   EXPECT_FALSE(roster.end_of(context(), facts, "n2"));
 }
 
+TEST_F(RolloutRosterInTrial, a_node_is_cut_off_only_if_its_last_peer_has_fallen_silent) {
+  const auto is_cut_off_after = [&](auto claim) {
+    steady += std::chrono::seconds(1);
+    hear(claim);
+    roster.refresh(context(), facts);
+    return facts.is_cut_off;
+  };
+  hear(table::DeadClaim{"n2", Incarnation{1}, "n3"});
+  EXPECT_FALSE(is_cut_off_after(table::DeadClaim{"n3", Incarnation{1}, "n3"}));
+  add(4);
+  EXPECT_TRUE(is_cut_off_after(table::DeadClaim{"n4", Incarnation{1}, "self"}));
+}
+
 TEST_F(RolloutRosterInTrial, a_shutdown_right_after_the_reboot_does_not_hide_a_crash) {
   hear(alive("n2", 17, 2));
   hear(table::NewLifeClaim{"n2", 5});

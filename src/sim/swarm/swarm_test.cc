@@ -64,6 +64,7 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {23027, "newcomers got a member that had shut down as alive, and halted when they found it failed"},
       {25736, "a late member pushed an excluded one out of its trial"},
       {43820, "a member left before its own write had a plan, started again alone, and made a second one"},
+      {51791, "the last peer of a member in its trial left, and an earlier absence made that look like a cut"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
