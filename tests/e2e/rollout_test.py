@@ -376,6 +376,18 @@ def test_a_shutdown_in_the_middle_of_a_trial_neither_halts_nor_blocks(fleet):
     assert seen(first) == "1232"
 
 
+def test_a_member_whose_agent_has_restarted_is_listed_only_once(fleet):
+    first, second = fleet.in_order(2)
+    first.sync.kill()
+    first.kill()
+    wait_until("it is missed", lambda: second.status_of(first.name) == "failed")
+    first.start()
+    wait_until("it is back", lambda: second.status_of(first.name) == "alive")
+    wait_until("it has lost its report", lambda: first.name not in names_up(second))
+    status = rollout(second)
+    assert first.name in [row["name"] for row in status["members"]] and not status["not_taking_part"]
+
+
 def test_a_shutdown_right_after_the_reboot_does_not_hide_a_crash(fleet):
     first, second, third = fleet.in_order(3, soak="5s", stages="1")
     run(second, "kv put web/conf 3")

@@ -31,6 +31,21 @@ Report as_published(const component::Context& context, Report report) {
   return report;
 }
 
+// A participant whose agent restarts has no report for a moment, but it keeps its row.
+std::vector<std::string> members_not_taking_part(const component::Context& context, const Facts& facts,
+                                                 const Rollout& rollout) {
+  std::set<std::string_view> with_row;
+  for (const Rollout::Member& row : rollout.members) with_row.insert(row.name);
+  std::vector<std::string> names;
+  for (const MemberId id : context.members.order()) {
+    std::string name(context.members.name(id));
+    const Participant& member = facts.member(name);
+    const bool takes_part = member.is_reporting || (with_row.contains(name) && !member.is_barred);
+    if (table::is_up(context.members.row(id).verdict) && !takes_part) names.push_back(std::move(name));
+  }
+  return names;
+}
+
 }  // namespace
 
 Tracker* Rollouts::track(const std::string& prefix) {
@@ -119,11 +134,7 @@ void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& li
     if (!tracker.is_listed()) continue;
     Rollout& rollout = all.emplace_back(tracker.as_told(with_member_rows(tracker.facts(), tracker.shown())));
     rollout.history = tracker.ledger.history(tracker.facts(), rollout);
-    for (const MemberId member : context.members.order()) {
-      std::string name(context.members.name(member));
-      if (table::is_up(context.members.row(member).verdict) && !tracker.facts().member(name).is_reporting)
-        rollout.not_taking_part.push_back(std::move(name));
-    }
+    rollout.not_taking_part = members_not_taking_part(context, tracker.facts(), rollout);
   }
   std::ranges::sort(all, {}, &Rollout::prefix);
   done<ListRollouts>(context, id, std::move(all));
