@@ -376,6 +376,23 @@ def test_a_shutdown_in_the_middle_of_a_trial_neither_halts_nor_blocks(fleet):
     assert seen(first) == "1232"
 
 
+def test_a_shutdown_that_no_watcher_hears_is_handed_over(fleet):
+    first, second, third = fleet.in_order(3, "--set", "crash.watch=false", soak="5s", stages="1")
+    run(second, "kv put web/conf 3")
+    wait_until("all know that the first has it", lambda: all(rollout(one)["members"][0]["state"] == "soaking" for one in (second, third)))
+    first.end(signal.SIGTERM)
+    assert "done: 2 members have" in run(second, "rollout status web --wait")
+    assert seen(first) == "1232"
+
+
+def test_a_leave_that_nobody_confirms_says_how_to_continue_the_rollout(fleet):
+    first, second = fleet.in_order(2, soak="5s", stages="1")
+    second.end(signal.SIGTERM)
+    run(first, "kv put web/conf 3")
+    first.ask("leave", check=False)
+    wait_until("it warns", lambda: f"`hearsay rollout skip web/ {first.name}`" in first.log_text())
+
+
 def test_a_member_whose_agent_has_restarted_is_listed_only_once(fleet):
     first, second = fleet.in_order(2)
     first.sync.kill()

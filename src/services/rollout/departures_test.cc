@@ -43,5 +43,16 @@ TEST_F(DeparturesTest, a_leave_is_still_confirmed_after_a_restart_of_its_witness
   EXPECT_TRUE(former.ends().saved_leaves(now.wall).empty());
 }
 
+TEST_F(DeparturesTest, a_hand_over_counts_only_for_members_of_which_this_node_has_no_later_news) {
+  add(2);
+  add(3);
+  former.resume({{"web/", "back", now().wall}, {"web/", "gone", now().wall}}, now().wall);
+  departures.on_hand_over(context(), {"n2", false, {{{"back", 1000}, {"gone", 5}, {"n3", 5}}}});
+  for (const char* name : {"n2", "gone"}) EXPECT_EQ(confirmed(name, 5), 1u) << name;
+  for (const char* name : {"n3", "back"}) EXPECT_EQ(confirmed(name, 2000), 0u) << name;
+  EXPECT_EQ(former.counted(now().wall).size(), 1u);
+  EXPECT_EQ(departures.latest(steady).members.size(), 2u);
+}
+
 }  // namespace
 }  // namespace hearsay::services::rollout

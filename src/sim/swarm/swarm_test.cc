@@ -65,6 +65,10 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {25736, "a late member pushed an excluded one out of its trial"},
       {43820, "a member left before its own write had a plan, started again alone, and made a second one"},
       {51791, "the last peer of a member in its trial left, and an earlier absence made that look like a cut"},
+      {20217, "all witnesses of a scale-in left too, just after another member had returned"},
+      {30182, "a farewell went only to members that had just shut down"},
+      {32288, "a newcomer was the only survivor, and none of the others had told it of their shutdown"},
+      {43540, "the only witness of a leave had just started, and had no report of that member"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
