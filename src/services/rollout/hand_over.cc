@@ -44,10 +44,10 @@ void HandOver::proceed(Context& context, const Witnesses& witnesses, ByteView me
 
 void HandOver::on_answer(const Context& context, StreamId stream, bool is_witness) {
   if (std::erase(streams_, stream) == 0) return;
-  if_unheard_.reset();  // even a member that ends saves a leave
   due_ = context.now.steady;
   if (!is_witness) return;
   ++confirmed_;
+  if_unheard_.reset();
   deadline_ = std::min(deadline_, context.after(kHandOverPatience));
 }
 

@@ -20,7 +20,7 @@ class HandOver {
     bool may_grow = false;          // a new member is being probed
   };
 
-  // `if_unheard`: how the command ends if no member answers.
+  // `if_unheard`: how the command ends if no member that keeps running answers.
   void begin(const component::Context& context, CommandId id, const HandOverRollouts& command,
              std::optional<Error> if_unheard);
   // Sends the message to the next of these members, or ends the commands. Call it at next_deadline().

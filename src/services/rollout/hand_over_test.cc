@@ -72,6 +72,7 @@ TEST_F(RolloutHandOverTest, when_a_whole_fleet_stops_it_does_not_try_every_membe
     }
   }
   EXPECT_EQ(asked, 32u);
+  EXPECT_TRUE(end->error);
 }
 
 }  // namespace

@@ -46,7 +46,7 @@ std::optional<Error> Rollouts::error_of_unheard_leave(const Context& context) {
     const Facts& facts = tracker.facts();
     if (facts.present.version.empty() || facts.is_present_good() || facts.present.halt) continue;
     return Error{Errc::unreachable,
-                 "no other member has confirmed that this one leaves during the rollout of " + prefix,
+                 "no member that keeps running has confirmed that this one leaves during the rollout of " + prefix,
                  "if the rollout waits for it later, run `hearsay rollout skip " + prefix + " " + self + "`"};
   }
   return std::nullopt;
