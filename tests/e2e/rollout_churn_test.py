@@ -1,0 +1,171 @@
+"""Rollouts on real agents that leave, shut down, restart and are replaced."""
+import json
+import signal
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from support.cluster import wait_until
+from support.fleet import has, names_up, rollout, run, seen
+
+
+def test_a_new_machine_that_leaves_in_its_soak_says_so_in_its_report(fleet):
+    first, _ = fleet.in_order(2)
+    fleet.sync(new := fleet.add(), soak="5m")
+    wait_until("it soaks", lambda: "soaking" in [row["state"] for row in rollout(first)["members"]])
+    run(new, "leave")
+    wait_until("its own word has arrived", lambda: "ended" in json.dumps(first.api("GET", f"/v1/state/{new.name}")))
+    assert rollout(first)["state"] == "done"
+
+
+def test_a_command_does_not_wait_for_members_that_have_all_left(fleet):
+    (worker,) = fleet.in_order(1)
+    deployer = fleet.add()
+    wait_until("it knows the worker", lambda: names_up(deployer) == {"n1"})
+    worker.sync.terminate()
+    run(worker, "leave")
+    wait_until("it is not listed", lambda: deployer.json("rollout", "status")["rollouts"] == [])
+    assert "nothing was written" in run(deployer, "kv put web/conf 2 --wait applied", 1)
+
+
+def test_stopped_syncs_and_killed_ephemeral_members_count_until_they_are_replaced(fleet):
+    first, stopped = fleet.in_order(2)
+    jobs = [fleet.add("--set", "ephemeral=true") for _ in range(2)]
+    for job in jobs:
+        fleet.sync(job)
+    fleet.settle()
+    stopped.sync.terminate()
+    for job in jobs:
+        job.kill()
+    wait_until("they are forgotten", lambda: len(first.members()) == 2, 60)
+    assert "it needs 2 of 4 members" in run(first, "kv put web/conf 3 --wait applied --timeout 5s", 1)
+    fleet.sync(new := fleet.add())
+    wait_until("it takes part", lambda: new.name in [row["name"] for row in rollout(first)["members"]])
+    assert "done: 2 members" in run(first, "kv put web/conf 4 --wait applied")
+
+
+def test_a_rollout_outlasts_its_writer_and_all_of_its_members(fleet):
+    jobs = fleet.in_order(2, "--set", "ephemeral=true", then="while grep -q 3 $HEARSAY_DIR/conf; do sleep 0.1; done")
+    server = fleet.add()
+    wait_until("the server sees them", lambda: len(names_up(server)) == 2)
+    run(jobs[0], "kv put web/conf 3 --wait 3")
+    wait_until("the first stage has begun", lambda: has(jobs[0]) == "3")
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda job: job.end(signal.SIGTERM), jobs))
+    wait_until("they are forgotten", lambda: len(server.members()) == 1)
+    fleet.sync(new := fleet.add())
+    wait_until("it takes part", lambda: names_up(server) == {new.name})
+    assert "done: 1 member" in run(server, "rollout status web/ --wait --timeout 60s")
+
+
+def test_machines_that_are_killed_and_replaced_during_a_rollout_do_not_pile_up(fleet):
+    then = "while [ -e $HEARSAY_DIR/../hold ]; do sleep 0.1; done"
+    first, *others = fleet.in_order(3, then=then)
+    (first.home / "hold").touch()
+    run(first, "kv put web/conf 3")
+    wait_until("the first stage has begun", lambda: has(first) == "3")
+    for _ in range(2):
+        for one in others:
+            one.kill()
+        wait_until("they are down", lambda: all(first.status_of(one.name) == "failed" for one in others), 60)
+        others = [fleet.add() for _ in others]
+        for one in others:
+            fleet.sync(one, then=then)
+        for one in others:
+            wait_until("it has passed with the old version", lambda: "\npassed " in (one.home / "web/..rollout").read_text())
+        wait_until("only the living count", lambda: rollout(first)["needed"] == 2)
+    (first.home / "hold").unlink()
+    assert "done: 3 members" in run(first, "rollout status web/ --wait --timeout 60s")
+
+
+def test_ephemeral_members_that_left_while_the_other_participants_were_off_block_nothing(fleet):
+    rack = fleet.in_order(2)
+    bystander = fleet.add()
+    jobs = [fleet.add("--set", "ephemeral=true") for _ in range(3)]
+    for job in jobs:
+        fleet.sync(job)
+    wait_until("they take part", lambda: all(len(rollout(agent)["members"]) == 5 for agent in rack), 60)
+    for agent in (*rack, *jobs):
+        agent.end(signal.SIGTERM)
+    wait_until("they are forgotten", lambda: len(bystander.members()) == 3, 60)
+    for agent in rack:
+        agent.start()
+    wait_until("the syncs are back", lambda: rack[0].ask("rollout", "status", "web", check=False).stdout.count("passed") >= 2, 60)
+    run(rack[0], "kv put web/conf 3")
+    wait_until("it is applied", lambda: all(has(agent) == "3" for agent in rack), 90)
+
+
+def test_leaves_block_nothing_if_their_only_witness_has_restarted(fleet):
+    (server,) = fleet.in_order(1)
+    witness, *workers = [fleet.add() for _ in range(4)]
+    for worker in workers:
+        fleet.sync(worker)
+    wait_until("all count the workers", lambda: all(len(names_up(one)) == 4 for one in (server, witness)))
+    server.sync.terminate()
+    server.sync.wait()
+    server.end(signal.SIGTERM)
+    for worker in workers:
+        worker.sync.terminate()
+        worker.sync.wait()
+        run(worker, "leave")
+    wait_until("it has seen them leave", lambda: witness.json("rollout", "status")["rollouts"][0]["needed"] == 1)
+    witness.end(signal.SIGTERM)
+    for one in (witness, server):
+        one.start()
+    fleet.sync(server)
+    wait_until("it takes part", lambda: server.name in names_up(server))
+    # After so short a run, its saved list does not count as whole. So it first gives its saved peers 30 s to return.
+    assert "done: 1 member has" in run(server, "kv put web/conf 3 --wait applied --timeout 100s")
+
+
+def test_a_shutdown_in_the_middle_of_a_trial_neither_halts_nor_blocks(fleet):
+    first, second, third = fleet.in_order(3, soak="5s", stages="1")
+    run(second, "kv put web/conf 3")
+    wait_until("the first has it", lambda: seen(first) == "123")
+    first.sync.terminate()
+    first.end(signal.SIGTERM)
+    third.end(signal.SIGTERM)
+    assert "done: 1 member has" in run(second, "rollout status web --wait")
+    assert seen(first) == "1232"
+
+
+def test_a_shutdown_that_no_watcher_hears_is_handed_over(fleet):
+    first, second, third = fleet.in_order(3, "--set", "crash.watch=false", soak="5s", stages="1")
+    run(second, "kv put web/conf 3")
+    wait_until("all know that the first has it", lambda: all(rollout(one)["members"][0]["state"] == "soaking" for one in (second, third)))
+    first.end(signal.SIGTERM)
+    assert "done: 2 members have" in run(second, "rollout status web --wait")
+    assert seen(first) == "1232"
+
+
+def test_a_leave_that_nobody_confirms_says_how_to_continue_the_rollout(fleet):
+    first, second = fleet.in_order(2, soak="5s", stages="1")
+    second.end(signal.SIGTERM)
+    run(first, "kv put web/conf 3")
+    first.ask("leave", check=False)
+    wait_until("it warns", lambda: f"`hearsay rollout skip web/ {first.name}`" in first.log_text())
+
+
+def test_a_member_whose_agent_has_restarted_is_listed_only_once(fleet):
+    first, second = fleet.in_order(2)
+    first.sync.kill()
+    first.kill()
+    wait_until("it is missed", lambda: second.status_of(first.name) == "failed")
+    first.start()
+    wait_until("it is back", lambda: second.status_of(first.name) == "alive")
+    wait_until("it has lost its report", lambda: first.name not in names_up(second))
+    status = rollout(second)
+    assert first.name in [row["name"] for row in status["members"]] and not status["not_taking_part"]
+
+
+def test_a_shutdown_right_after_the_reboot_does_not_hide_a_crash(fleet):
+    first, second, third = fleet.in_order(3, soak="5s", stages="1")
+    run(second, "kv put web/conf 3")
+    wait_until("all know that the first has it", lambda: all(rollout(one)["members"][0]["state"] == "soaking" for one in (second, third)))
+    first.sync.kill()
+    first.kill()
+    wait_until("it is missed", lambda: first.name not in names_up(second))
+    first.start()
+    first.end(signal.SIGTERM)
+    assert "went down after it had begun" in run(second, "rollout status web --wait", 1)
+    assert seen(second) == seen(third) == "12"
