@@ -29,9 +29,10 @@ struct HandOverWrites {
 };
 
 // Tells other members that this one is about to end in order, and which others it knows to have done so. Otherwise
-// a rollout (rollouts.h) may take their silence for a crash. The node must leave or stop afterwards. It ends at
-// once if the cluster has no rollouts. Errors: unreachable (this member takes part in an unfinished rollout, and
-// leaves, but no other member has confirmed that).
+// a rollout (rollouts.h) may take their silence for a crash. The last member writes that into the rollout's
+// records, so give this command before HandOverWrites. The node must leave or stop afterwards. It ends at once if
+// the cluster has no rollouts. Errors: unreachable (this member leaves an unfinished rollout, but no member that
+// keeps running has confirmed that).
 struct HandOverRollouts {
   struct Answer {};
   bool is_leaving = false;  // false: it shuts down

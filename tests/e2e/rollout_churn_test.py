@@ -169,3 +169,19 @@ def test_a_shutdown_right_after_the_reboot_does_not_hide_a_crash(fleet):
     first.end(signal.SIGTERM)
     assert "went down after it had begun" in run(second, "rollout status web --wait", 1)
     assert seen(second) == seen(third) == "12"
+
+
+@pytest.mark.long
+def test_shutdowns_block_nothing_if_their_only_witness_restarts_at_once(fleet):
+    workers = fleet.in_order(2, soak="5s", stages="1")
+    witness = fleet.add()
+    wait_until("it counts the workers", lambda: len(names_up(witness)) == 2)
+    run(witness, "kv put web/conf 3")
+    wait_until("the first has it", lambda: rollout(witness)["members"][0]["state"] == "soaking")
+    for one in (*workers, witness):
+        one.end(signal.SIGTERM)
+    witness.start()
+    newcomers = [fleet.add() for _ in workers]
+    for one in newcomers:
+        fleet.sync(one)
+    wait_until("they have it", lambda: rollout(witness)["state"] == "done" and all(has(one) == "3" for one in newcomers), 120)

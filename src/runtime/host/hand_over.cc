@@ -58,8 +58,8 @@ void Core::hand_over(Host::Done done, bool is_leaving) {
     ending->repeat(lost_at_leave_);
   } else if (!lifetime_.is_stopping() && !defunct_) {
     hand_over_events(ending);
+    hand_over_rollouts(ending, is_leaving);  // it may write records
     hand_over_writes(ending);
-    hand_over_rollouts(ending, is_leaving);
     ending->begin_part();
     hand_over_verdicts(ending);
     hand_over_identities(ending);

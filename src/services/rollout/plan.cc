@@ -40,6 +40,7 @@ class Revision {
     note_restarts();
     add_outsiders();
     stop_counting_the_departed();
+    forget_outdated_ends();
     return plan_;
   }
 
@@ -184,6 +185,13 @@ class Revision {
     }
   }
 
+  void forget_outdated_ends() {
+    std::erase_if(plan_.ended, [this](const auto& entry) {
+      const auto& [name, run] = entry;
+      return plan_.gone.contains(name) || facts_.member(name).report.started > run;
+    });
+  }
+
   const Facts& facts_;
   const Queue& queue_;
   const std::string trial_ = facts_.present.trial();
@@ -219,6 +227,17 @@ Plan make_plan(const Facts& facts) {
   for (const auto& [share_before, hash, name] : places) append_member(plan, name, facts.member(name));
   plan.absent.insert(facts.former.begin(), facts.former.end());
   for (const std::string& name : plan.order) plan.absent.erase(name);
+  return plan;
+}
+
+Plan plan_with_ends(const Facts& facts) {
+  Plan plan = facts.present.plan.value();
+  const auto maybe_note = [&](const std::string& name) {
+    const auto& end = facts.member(name).end;
+    if (end && plan.ended.size() < kStartsNotedMax) plan.ended[name] = end->run;
+  };
+  std::ranges::for_each(plan.order, maybe_note);
+  std::ranges::for_each(plan.absent, maybe_note);
   return plan;
 }
 

@@ -16,5 +16,7 @@ Plan make_plan(const Facts& facts);
 // The plan as it should be now. REQUIRES: there is one, and `queue` is its planned_queue().
 Plan revise_plan(const Facts& facts, const Queue& queue);
 inline Plan revise_plan(const Facts& facts) { return revise_plan(facts, planned_queue(facts)); }
+// The present plan with the orderly ends that it does not show yet. REQUIRES: there is one.
+Plan plan_with_ends(const Facts& facts);
 
 }  // namespace hearsay::services::rollout

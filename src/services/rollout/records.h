@@ -147,6 +147,8 @@ struct Plan {
   // them as absent again, or two nodes would revise the plan in turn for ever.
   std::set<std::string> removed{};
   std::set<std::string> returned{};  // `started` has a later run of these than it had at first
+  // These runs of members in `order` or `absent` have ended in order, says their last witness as it shuts down.
+  std::map<std::string, std::uint64_t> ended{};
   bool operator==(const Plan&) const = default;
   void each(auto field) {
     field("version", version);
@@ -159,6 +161,7 @@ struct Plan {
     field("removed", removed);
     field("started", started);
     field("returned", returned);
+    field("ended", ended);
     field("invited", invited);
     field("interrupted", interrupted);
   }

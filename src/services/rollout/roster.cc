@@ -276,7 +276,17 @@ std::optional<OrderlyEnd> Roster::find_end(const Context& context, const Facts& 
                     .is_announced = report.has_ended || witness.has_announced_farewell()};
 }
 
+// The plan does not say when they ended, so they get the whole time to go back.
+void Roster::take_ends_from_plan(const Context& context, const Facts& facts) {
+  if (!facts.present.plan) return;
+  for (const auto& [name, run] : facts.present.plan->ended) {
+    if (!facts.member(name).is_known() && !seems_running(context.members, context.members.find(name)))
+      former_->ends().remember(facts.prefix, name, {.run = run}, context.now);
+  }
+}
+
 void Roster::update_ends(const Context& context, Facts& facts) {
+  take_ends_from_plan(context, facts);
   for (auto& [name, member] : facts.members) {
     member.end = member.is_up() ? std::nullopt : find_end(context, facts, name);
     if (!member.end) continue;

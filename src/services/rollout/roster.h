@@ -47,6 +47,7 @@ class Roster {
   // The entry of KnownEnds, unless this node knows better.
   std::optional<OrderlyEnd> known_end(const Context& context, const Facts& facts, const std::string& name) const;
   std::optional<OrderlyEnd> find_end(const Context& context, const Facts& facts, const std::string& name) const;
+  void take_ends_from_plan(const Context& context, const Facts& facts);
   void update_ends(const Context& context, Facts& facts);
   void update_former(const Context& context, Facts& facts);
   void update_awaited(const Facts& facts);

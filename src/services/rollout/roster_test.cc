@@ -183,6 +183,16 @@ TEST_F(RolloutRosterInTrial, a_node_is_cut_off_only_if_its_last_peer_has_fallen_
   EXPECT_TRUE(is_cut_off_after(table::DeadClaim{"n4", Incarnation{1}, "self"}));
 }
 
+TEST_F(RolloutRosterInTrial, an_end_in_the_plan_frees_the_place_unless_the_member_returns) {
+  facts.present.plan->ended = {{"gone", 7}, {"n2", 6}};
+  roster.refresh(context(), facts);
+  EXPECT_TRUE(revise_plan(facts).gone.empty());
+  steady += kAbsentWait;
+  roster.refresh(context(), facts);
+  EXPECT_EQ(revise_plan(facts).gone, std::set<std::string>{"gone"});
+  EXPECT_TRUE(revise_plan(facts).ended.empty());
+}
+
 TEST_F(RolloutRosterInTrial, a_shutdown_right_after_the_reboot_does_not_hide_a_crash) {
   hear(alive("n2", 17, 2));
   hear(table::NewLifeClaim{"n2", 5});

@@ -27,12 +27,23 @@ std::vector<wire::RolloutHandOver::Prefix> latest_ends(const EndsByPrefix& ends,
   return prefixes;
 }
 
+// Serf agents know nothing of rollouts.
+bool is_last_running(const Context& context) {
+  const table::MemberTable& members = context.members;
+  return std::ranges::none_of(members.order(), [&](MemberId id) {
+    return !members.is_self(id) && seems_running(members, id) && !members.row(id).is_plain;
+  });
+}
+
 }  // namespace
 
 void Rollouts::on_command(Context& context, CommandId id, const HandOverRollouts& command) {
   life_ = command.is_leaving ? Life::leaving : std::max(life_, Life::shutting_down);
   if (trackers_.empty() && former_.ends().recent(context.now).empty())
     return done<HandOverRollouts>(context, id, {});
+  if (is_last_running(context) && !command.is_leaving && context.config.kv.keep) {
+    for (auto& [key, tracker] : trackers_) tracker.write_last_records(context);
+  }
   hand_over_.begin(context, id, command, command.is_leaving ? error_of_unheard_leave(context) : std::nullopt);
   continue_hand_over(context);
 }

@@ -229,6 +229,21 @@ void Tracker::write_records(Context& context) {
   }
 }
 
+void Tracker::write_last_records(Context& context) {
+  refresh(context);
+  const Run& run = facts_.present;
+  const Verdict& verdict = verdicts_.present;
+  const bool may_write = delay(context).has_value() && facts_.blocked_by == Rollout::Cause::none;
+  if (!may_write || !run.plan || run.halt || facts_.is_present_good()) return;
+  std::vector<WriteKv> writes;
+  if (verdict.due == Verdict::Due::halt && !verdict.failure.is_by_silence) {
+    writes = ledger.writes_for(facts_, run, verdict);
+  } else if (Plan plan = plan_with_ends(facts_); plan != run.plan) {
+    writes.push_back({std::vector{ledger.plan_change(run, std::move(plan))}});
+  }
+  for (const WriteKv& write : writes) services_.on_command(context, Ask(CommandId{}, write));
+}
+
 void Tracker::read_zones(const Context& context) {
   for (auto& [name, member] : facts_.members) {
     const MemberId id = context.members.find(name);

@@ -69,13 +69,13 @@ void Agents::hand_over(Place place, bool is_leaving, std::function<void()> done)
     if (--*parts == 0) later(place, {}, done);
   };
   for (const auto& feature : features_) feature->on_handing_over(place);
+  ask(place, HandOverRollouts{is_leaving}, [end_part](const CommandDone&) { end_part(); });
   ask(place, HandOverWrites{}, [this, place, end_part](const CommandDone& end) {
     for (const auto& feature : features_) {
       if (!end.error) feature->on_handed_over(place);
     }
     end_part();
   });
-  ask(place, HandOverRollouts{is_leaving}, [end_part](const CommandDone&) { end_part(); });
 }
 
 void Agents::stop(Place place, std::function<void()> end) {
