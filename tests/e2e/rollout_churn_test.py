@@ -185,3 +185,12 @@ def test_shutdowns_block_nothing_if_their_only_witness_restarts_at_once(fleet):
     for one in newcomers:
         fleet.sync(one)
     wait_until("they have it", lambda: rollout(witness)["state"] == "done" and all(has(one) == "3" for one in newcomers), 120)
+
+
+def test_no_skip_is_advised_for_a_member_that_has_left_after_its_failure(fleet):
+    first, second = fleet.in_order(2)
+    run(second, "kv put web/conf bad --wait applied", 1)
+    first.leave()
+    wait_until("it is missed", lambda: first.name not in names_up(second))
+    status = run(second, "rollout status web")
+    assert "rollout resume" in status and "rollout skip" not in status

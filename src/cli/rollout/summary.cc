@@ -66,7 +66,10 @@ std::string success_text(const api::Rollout& rollout) {
 // Those that `rollout skip` would help against.
 std::vector<std::string> members_awaited(const api::Rollout& rollout) {
   const auto has_failed = [](const api::RolloutMember& member) { return is_in_state(member, MemberState::failed); };
-  const bool is_failure_reported = std::ranges::any_of(rollout.members, has_failed);
+  const bool is_failure_reported = std::ranges::any_of(rollout.members, [&](const api::RolloutMember& member) {
+    // It may have gone down since. The reason then still quotes its report.
+    return has_failed(member) || rollout.now.reason.starts_with(member.name + ": ");
+  });
   return members_with(rollout, [&](const api::RolloutMember& member) {
     const bool is_down = is_in_state(member, MemberState::down);
     const bool has_turn = member.stage != 0 && member.stage <= rollout.now.stage;

@@ -20,6 +20,7 @@ using Due = Verdict::Due;
 constexpr Duration kSilenceMax = std::chrono::seconds(20);
 // In one report. The others follow once these have begun.
 constexpr std::size_t kAnnouncementsMax = 32;
+constexpr const char* kNoMemberIsUp = "no member that takes part is up";
 
 // "n1", "n1 and n2", or "n1 and 7 others", with the verb that fits.
 std::string some_of(const std::vector<std::string>& names, const char* singular, const char* plural) {
@@ -38,6 +39,7 @@ class Judge {
     out_.needed = static_cast<std::uint32_t>(queue_.needed());
     if (!queue_.order.empty()) out_.stages = static_cast<std::uint32_t>(queue_.ends.size());
     find_state();
+    out_.stages = std::max(out_.stages, out_.stage);  // the members of a failed stage may all be gone
     CHECK(verdict_.may_begin.empty() || verdict_.course == Course::take_turns);
     CHECK((out_.state == State::blocked) == (out_.cause != Cause::none));
     return std::move(verdict_);
@@ -74,7 +76,6 @@ class Judge {
     verdict_.course = Course::go_back;
     if (!run_.halt || run_.orders.is_aborted) return say(State::aborted, "an operator has stopped it");
     if (!is_late_) out_.stage = run_.halt->stage;
-    out_.stages = std::max(out_.stages, out_.stage);
     out_.is_restored_in_part = run_.halt->is_partial;
     say(State::halted, run_.halt->failure);
   }
@@ -94,6 +95,10 @@ class Judge {
     say(State::running, "all members take the first version at once");
   }
 
+  bool is_any_member_up() const {
+    return std::ranges::any_of(facts_.members, [](const auto& member) { return member.second.is_up(); });
+  }
+
   void ask_for_plan() {
     const bool is_careful = !run_.orders.is_at_once;
     if (is_careful && !facts_.unheard.empty())
@@ -107,8 +112,7 @@ class Judge {
       return member.second.is_known() && is_counted(member.second, facts_.version_age);
     };
     if (std::ranges::any_of(facts_.members, counts) && !awaits_reports) verdict_.due = Due::plan;
-    if (std::ranges::none_of(facts_.members, [](const auto& member) { return member.second.is_up(); }))
-      return block(Cause::too_few_members, "no member that takes part is up");
+    if (!is_any_member_up()) return block(Cause::too_few_members, kNoMemberIsUp);
     say(State::running, awaits_reports ? "it waits for the members that this agent has not heard since its start"
                                        : "it begins in a moment");
   }
@@ -321,6 +325,7 @@ class Judge {
   }
 
   void describe_outdated_plan() {
+    if (!is_any_member_up()) return block(Cause::too_few_members, kNoMemberIsUp);
     const Plan plan = facts_.present.plan.value_or(Plan{});
     std::vector<std::string> missing = plan.order;
     missing.insert(missing.end(), plan.absent.begin(), plan.absent.end());
@@ -329,7 +334,7 @@ class Judge {
         missing.empty() ? "if there are none, `hearsay rollout resume` begins it again"
                         : "use `hearsay rollout skip` only for those that are gone (" + base::listed(missing) + ")";
     block(Cause::too_few_members,
-          "this agent left during the rollout, and others may have continued it, but it has not found them; " +
+          "this agent was away during the rollout, and others may have continued it, but it has not found them; " +
               way_out);
   }
 

@@ -71,8 +71,10 @@ TEST_F(RolloutJudge, a_node_that_has_left_during_the_rollout_says_so_and_names_w
   facts.misses_members = facts.may_have_outdated_plan = true;
   EXPECT_NE(verdict().rollout.reason.find("rollout resume"), std::string::npos);
   set("bc", Presence::down);
-  EXPECT_TRUE(verdict().rollout.reason.starts_with("this agent left during the rollout"));
+  EXPECT_TRUE(verdict().rollout.reason.starts_with("this agent was away during the rollout"));
   EXPECT_TRUE(verdict().rollout.reason.ends_with("(b, c)"));
+  set("adef", Presence::departed);
+  EXPECT_EQ(verdict().rollout.reason, "no member that takes part is up");
 }
 
 TEST_F(RolloutJudge, a_failure_with_the_last_good_version_stays_in_sight_beside_a_newer_version) {
@@ -367,6 +369,8 @@ TEST_F(RolloutJudge, a_member_that_shut_down_in_its_trial_is_not_counted_again_w
   EXPECT_NE(verdict().due, Verdict::Due::halt);
   facts.present.plan->interrupted.insert({"x", "y"});
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
+  facts.present.plan->order.clear();
+  EXPECT_TRUE(verdict().rollout.line().starts_with("stage 1 of 1: stopping"));
 }
 
 TEST_F(RolloutJudge, nothing_is_done_unless_somebody_has_passed) {

@@ -45,7 +45,9 @@ std::string note_of(const Facts& facts, const Participant& member) {
     return "it has failed with the last good version: " + report.note;
   if (!has_failed && report.phase == Phase::failed) return "";  // that version is over
   const bool tries_another = is_trying(report.phase) && !report.tried.empty() && report.tried != run.version;
-  if (member.is_up() && tries_another && report.note.empty()) return "it is still busy with another version";
+  if (member.is_up() && tries_another && report.note.empty())
+    return facts.is_good(report.tried) ? "it is still trying the last good version"
+                                       : "it is still busy with another version";
   return report.note;
 }
 
