@@ -13,7 +13,7 @@
 //   }
 //
 // Before the program ends, it takes one more step with `is_stopping`, and handles that answer like any other: its
-// task may be to go back.
+// task may be to go back. For steps that fail during a trial, see StepRollout::has_gone_back.
 #pragma once
 
 #include <map>
@@ -145,6 +145,10 @@ struct StepRollout {
   // Only says that the program still works on its task. The next step must then come within 10 s. The answer is
   // empty.
   bool is_heartbeat = false;
+  // Since the last answer, the program has left its trial and returned to RolloutTask::fallback, because its steps
+  // have failed for 10 s, or its last one before an orderly end has. That is no failure. None: it may have, so
+  // after such a gap it gets the trial's task again, with a new id.
+  std::optional<bool> has_gone_back{};
 };
 std::optional<Error> fault_of(const StepRollout& step);
 

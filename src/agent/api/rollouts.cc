@@ -55,7 +55,7 @@ void control_rollout(Cluster& cluster, const api::RolloutOrder& order, const Rep
   if (action == kActions.end())
     return reply.reject(in_quotes(order.action) + " is not an action", "send resume, resume_all, abort or skip");
   if (order.member.empty() == (order.action == "skip"))
-    return reply.reject("skip needs a member, and the other actions take none", "");
+    return reply.reject("skip needs a member, and the other actions take none", "send `member` only with skip");
   cluster.ask(
       ControlRollout{order.prefix, static_cast<ControlRollout::Action>(action - kActions.begin()), order.member},
       reply.with([](const KvVersion& version) {
@@ -80,7 +80,8 @@ void step_rollout(Cluster& cluster, const api::RolloutStep& given, const ReplyWi
                    .is_excluded = given.excluded,
                    .is_unchanged = given.unchanged,
                    .keeps_fallback = given.keeps_fallback,
-                   .is_heartbeat = given.heartbeat};
+                   .is_heartbeat = given.heartbeat,
+                   .has_gone_back = given.gone_back};
   if (given.task_max_ms != 0) step.task_max = std::chrono::milliseconds(given.task_max_ms);
   cluster.ask(std::move(step), reply.with([](const RolloutTask& task) {
     return api::RolloutTask{task.id,   task.version, task.is_trial,    task.memory,

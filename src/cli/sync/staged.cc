@@ -171,6 +171,7 @@ Result<RolloutTask> send_step(const ApiClient& client, const StepRollout& step, 
   full.excluded = step.is_excluded;
   full.unchanged = step.is_unchanged;
   full.keeps_fallback = step.keeps_fallback;
+  full.gone_back = step.has_gone_back;
   auto task = client.call(api::kStepRollout, full, patience);
   // During an upgrade, the agent may still be of release 0.4, which refuses the further fields.
   if (!task && task.error().code == Errc::invalid_argument && !step.is_stopping)

@@ -44,6 +44,7 @@ std::string memory_after_fetch(const std::string& memory, const std::string& pre
 
 Follower::Follower(Machine& machine, StepRollout first) : machine_(machine), step_(std::move(first)) {
   step_.keeps_fallback = true;
+  step_.has_gone_back = false;  // it says that in its memory, which it must save anyway
   if (decode<Report>(step_.memory).prefix != step_.prefix && machine.has_files())
     step_.memory =
         encode(Report{.prefix = step_.prefix, .has = std::string(kLocalVersion), .format = kReportFormat});

@@ -83,12 +83,35 @@ Session::Session(std::string self, const StepRollout& first)
     if (report_.phase == Phase::failed) report_.fallback.clear();
     report_.format = kReportFormat;
   }
+  if (first.has_gone_back.value_or(false)) return;  // its first step ends the trial
   // A sync that ends in order saves that. So one that starts in the middle of a trial has crashed.
   const bool has_crashed = first.done.empty() || report_.tried.empty();
   has_crashed_after_passing_ = has_crashed && report_.phase == Phase::passed && !report_.passed.empty();
   if (has_crashed && !has_crashed_after_passing_) fail_trial(report_, kCrashed);
   // If only the agent has restarted, the others know whether it had crashed. Here the soak begins again.
   restart_trial(report_);
+  if (!first.has_gone_back && report_.phase != Phase::waiting && !report_.is_new) forget_last_task(first);
+}
+
+// The program may no longer have the version of that task. Without a new id, it would pass with the old version.
+void Session::forget_last_task(const StepRollout& step) {
+  if (!step.fault.empty() && step.done.starts_with(report_.trial)) fail_trial(report_, step.fault);
+  report_.has.clear();
+  task_ = {};
+  task_suffix_ = "-" + std::to_string(report_.interruptions);
+}
+
+void Session::notice_gap(const Input& in) {
+  const StepRollout& step = in.step;
+  const bool was_away = in.now >= std::exchange(goes_back_at_, kNever);
+  if (step.has_gone_back.value_or(false)) {
+    count_interruption(report_);
+    forget_last_task(step);
+    withdraw_from_trial(report_);
+  } else if (!step.has_gone_back && was_away) {
+    restart_trial(report_);
+    forget_last_task(step);
+  }
 }
 
 // The rollout may have ended a moment before the crash, when the sync had not yet saved that. Only the store can
@@ -143,6 +166,7 @@ void Session::move(const Input& in, Event event) {
 
 RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts, const Verdicts& verdicts) {
   const Input in{now, step, facts, verdicts};
+  notice_gap(in);
   take_result(step);
   limit_task_time(in);
   const bool had_fallback = !report_.fallback.empty();
@@ -176,6 +200,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   if (is_busy) report_.has.clear();
   deadline_ = step.is_stopping ? kNever : later(now, is_busy ? step.task_max : kStepMax);
   task_deadline_ = later(now, step.task_max);
+  if (task_.is_trial && !is_busy) goes_back_at_ = later(now, kStepMax);
   task_.next = next_;
   task_.fallback = report_.fallback;
   task_.good = facts.good.version;
@@ -412,7 +437,8 @@ void Session::bear_witness(const Input& in) {
 
 RolloutTask Session::choose_task(const Input& in) const {
   if (is_trying(report_.phase) && in.now < heard_at_) return {.version = report_.tried};
-  if (is_trying(report_.phase)) return {.id = report_.trial, .version = report_.tried, .is_trial = !report_.is_new};
+  if (is_trying(report_.phase))
+    return {.id = report_.trial + task_suffix_, .version = report_.tried, .is_trial = !report_.is_new};
   RolloutTask task = fallback_task(in);
   // Otherwise all members would apply a version again, at the same moment, when it has become the good one.
   const StepRollout& step = in.step;

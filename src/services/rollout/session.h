@@ -64,6 +64,8 @@ class Session {
   }
 
   void judge_crash(const Input& in);
+  void notice_gap(const Input& in);
+  void forget_last_task(const StepRollout& step);
   void take_result(const StepRollout& step);
   void notice_new_process(const StepRollout& step);
   void limit_task_time(const Input& in);
@@ -87,7 +89,9 @@ class Session {
   std::string holder_;
   Report report_;
   RolloutTask task_;
-  std::string next_;  // see RolloutTask::next
+  std::string task_suffix_;     // makes the id of a trial's task a new one
+  Time goes_back_at_ = kNever;  // the program, if this node is paused and answers no step until then
+  std::string next_;            // see RolloutTask::next
   Time deadline_ = kNever;
   Time task_deadline_ = kNever;             // heartbeats do not move it
   Time task_given_at_{};                    // the first time

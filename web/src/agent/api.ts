@@ -1079,6 +1079,7 @@ export interface RolloutStep {
   unchanged?: boolean;
   keeps_fallback?: boolean;
   heartbeat?: boolean;
+  gone_back?: boolean;
 }
 export interface RolloutTask {
   id: string;

@@ -1,0 +1,90 @@
+// A Session with a program that follows hearsay/rollouts.h, as member a.
+#include "services/rollout/fleet_test.h"
+#include "services/rollout/session.h"
+
+namespace hearsay::services::rollout::test {
+
+class RolloutProgramInSoak : public RolloutFleet {
+ protected:
+  RolloutProgramInSoak() {
+    step.memory = encode(own());
+    run(5);
+  }
+  Report& own() { return facts.members.at("a").report; }
+  void run(int seconds) {
+    for (; seconds > 0; --seconds) {
+      if (!session) session = std::make_unique<Session>("a", step);
+      const RolloutTask task = session->step(now += 1s, step, facts, judge(facts));
+      own() = session->report();
+      EXPECT_TRUE(own().has.empty() || own().has == version) << "the report has another version than the program";
+      confirm("bcde");
+      step.memory = task.memory;
+      if (step.has_gone_back) step.has_gone_back = false;
+      if (task.id.empty() || task.id == step.done) continue;
+      version = task.version;
+      step.done = task.id;
+      step.fault.clear();
+    }
+  }
+  void go_back_without_agent() {
+    EXPECT_EQ(version, "new");
+    now += 20s;
+    version = "old";
+  }
+
+  StepRollout step{.prefix = "web/", .stages = "1,50%", .soak = 30s};
+  std::unique_ptr<Session> session;
+  std::string version = "old";
+  Time now{};
+};
+
+TEST_F(RolloutProgramInSoak, gets_another_turn_after_it_has_gone_back_and_its_machine_has_rebooted) {
+  go_back_without_agent();
+  session.reset();
+  step.done.clear();
+  step.has_gone_back = true;
+  run(1);
+  EXPECT_EQ(version, "old");
+  run(40);
+  EXPECT_EQ(own().phase, Phase::passed);
+  EXPECT_EQ(own().turns, 2u);
+}
+
+TEST_F(RolloutProgramInSoak, going_back_does_not_hide_a_failed_task) {
+  go_back_without_agent();
+  session.reset();
+  step.fault = "it does not start";
+  step.has_gone_back = true;
+  run(1);
+  EXPECT_EQ(own().phase, Phase::failed);
+}
+
+TEST_F(RolloutProgramInSoak, applies_the_version_again_if_it_does_not_say_whether_it_has_gone_back) {
+  for (const bool has_agent_restarted : {false, true}) {
+    go_back_without_agent();
+    if (has_agent_restarted) session.reset();
+    run(40);
+    EXPECT_EQ(own().phase, Phase::passed);
+    EXPECT_EQ(version, "new");
+  }
+}
+
+TEST_F(RolloutProgramInSoak, takes_a_version_again_that_has_become_good_while_its_agent_was_away) {
+  run(40);
+  go_back_without_agent();
+  session.reset();
+  finish("bcdef");
+  run(3);
+  EXPECT_EQ(version, "new");
+}
+
+TEST_F(RolloutProgramInSoak, gets_no_new_task_if_it_says_that_it_has_kept_the_version) {
+  const std::string task = step.done;
+  step.has_gone_back = false;
+  session.reset();
+  run(40);
+  EXPECT_EQ(step.done, task);
+  EXPECT_EQ(own().phase, Phase::passed);
+}
+
+}  // namespace hearsay::services::rollout::test
