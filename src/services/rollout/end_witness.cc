@@ -8,6 +8,9 @@ using component::Context;
 
 namespace {
 
+// A member's last report may arrive this long after its farewell.
+constexpr Duration kLastReportDelay = std::chrono::seconds(2);
+
 // Nobody reports the restart of a member that was down. In the heartbeat protocol, only a start raises the
 // incarnation of one that is up.
 bool may_be_restart(const Context& context, const component::Outcome& outcome) {
@@ -25,6 +28,12 @@ bool seems_running(const table::MemberTable& members, MemberId id) {
 
 void EndWitness::on_report(const Context& context, MemberId id, const Participant& member, const Report& report) {
   has_ended_in_order_ = false;
+  const bool has_moved_on =
+      member.is_known() && (report.started > member.report.started || report.turns > member.report.turns);
+  if (farewell_ && has_moved_on && context.now.steady - farewell_->heard_at > kLastReportDelay) {
+    outlived_incarnation_ = farewell_->incarnation;
+    farewell_.reset();
+  }
   if (report != member.report) crash_ = Crash::none;
   if (id.valid()) reported_in_ = context.members.row(id).incarnation;
 }
@@ -52,7 +61,9 @@ void EndWitness::on_sighting(const Context& context, MemberId id, const Particip
   // A barred member cannot report its crash in that later run.
   const bool shuts_down = members.has_said_farewell(id) && !(member.is_barred && is_later_run);
   if (crash_ != Crash::none && members.has_said_farewell(id)) crash_ = Crash::never_reported;
-  if (crash_ == Crash::none && (leaves || shuts_down)) return note_farewell(member, row.incarnation, shuts_down);
+  if (seems_running(members, id)) outlived_incarnation_.reset();
+  if (crash_ == Crash::none && (leaves || shuts_down) && row.incarnation != outlived_incarnation_)
+    return note_farewell(context.now.steady, member, row.incarnation, shuts_down);
   if (farewell_ && is_back(context.now.steady, member, row.incarnation)) farewell_.reset();
   if (farewell_) has_ended_in_order_ = true;
 }
@@ -64,13 +75,15 @@ void EndWitness::on_told(const Context& context, MemberId id, const Participant&
   if (!member.is_known() || !end.is_announced || !is_of_last_run || crash_ != Crash::none) return;
   has_ended_in_order_ = true;
   if (!seems_running(context.members, id))
-    note_farewell(member, id.valid() ? context.members.row(id).incarnation : last_incarnation_, true);
+    note_farewell(context.now.steady, member, id.valid() ? context.members.row(id).incarnation : last_incarnation_,
+                  true);
 }
 
-void EndWitness::note_farewell(const Participant& member, std::uint32_t incarnation, bool is_announced) {
+void EndWitness::note_farewell(Time now, const Participant& member, std::uint32_t incarnation, bool is_announced) {
   farewell_ = Farewell{.run = farewell_ ? farewell_->run : member.report.started,
                        .incarnation = incarnation,
-                       .is_announced = is_announced || has_announced_farewell()};
+                       .is_announced = is_announced || has_announced_farewell(),
+                       .heard_at = farewell_ ? farewell_->heard_at : now};
   has_ended_in_order_ = true;
 }
 

@@ -46,12 +46,15 @@ class EndWitness {
     std::uint64_t run = 0;  // Report::started
     std::uint32_t incarnation = 0;
     bool is_announced = false;
+    Time heard_at{};
   };
-  void note_farewell(const Participant& member, std::uint32_t incarnation, bool is_announced);
+  void note_farewell(Time now, const Participant& member, std::uint32_t incarnation, bool is_announced);
   bool is_back(Time now, const Participant& member, std::uint32_t incarnation) const;
 
   LeaveWitness leave_;
   std::optional<Farewell> farewell_;
+  // The table still has the end of this incarnation, but reports show that the member has run since.
+  std::optional<std::uint32_t> outlived_incarnation_;
   bool has_ended_in_order_ = false;
   Crash crash_ = Crash::none;
   std::uint32_t last_incarnation_ = 0;

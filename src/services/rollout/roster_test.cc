@@ -193,6 +193,14 @@ TEST_F(RolloutRosterInTrial, an_end_in_the_plan_frees_the_place_unless_the_membe
   EXPECT_TRUE(revise_plan(facts).ended.empty());
 }
 
+TEST_F(RolloutRosterInTrial, an_old_farewell_does_not_excuse_a_run_that_only_reports_have_shown) {
+  hear(table::ExcuseClaim{"n2", Incarnation{1}}, Evidence::Source::restarts);
+  steady += std::chrono::seconds(20);
+  soak(8);
+  hear(table::DeadClaim{"n2", Incarnation{1}, "n3"});
+  EXPECT_TRUE(halts());
+}
+
 TEST_F(RolloutRosterInTrial, a_shutdown_right_after_the_reboot_does_not_hide_a_crash) {
   hear(alive("n2", 17, 2));
   hear(table::NewLifeClaim{"n2", 5});
