@@ -40,6 +40,14 @@ bool is_prepared_for(const StepRollout& step, const Facts& facts, const std::str
   return !version.empty() && step.prepared.value_or(facts.present.version) == version;
 }
 
+// A member that was away during the stages no longer finds the version before this one in the cluster. So only its
+// own files show that the changes are for other members.
+bool is_late_turn_without_change(const Report& report, const StepRollout& step) {
+  const bool had_other_version = step.keeps_fallback && report.interruptions == 0 &&
+                                 report.fallback != report.tried && report.fallback != kLocalVersion;
+  return report.is_late && !report.is_new && had_other_version && step.is_unchanged;
+}
+
 bool misses_most_participants(const Facts& facts, const Verdicts& verdicts) {
   const Queue& queue = (facts.present.plan && !facts.is_present_good() ? verdicts.present : verdicts.late).queue;
   return 2 * queue.reachable < queue.counted.size();
@@ -273,6 +281,7 @@ void Session::watch(const Input& in) {
     return fail_trial(report_, "it lost all other members after it had applied the version");
   had_contact_ = !in.facts.is_cut_off;
   move(in, Event::applied);
+  if (is_late_turn_without_change(report_, step)) report_.excluded = report_.tried;
   // A member that has never passed with its files must still show that they work.
   const bool is_untouched = step.is_unchanged && report_.excluded == report_.tried && !report_.is_unproven;
   is_untouched ? move(in, Event::soaked) : watch_health(in);

@@ -52,7 +52,9 @@ Result<void> RolledMachine::save_memory(const std::string& memory) {
 
 RolledMachine::Readiness RolledMachine::prepare(const std::string& version, const std::string& good) {
   const bool is_excluded = version != good && are_alike(version, good);
-  if (is_excluded) excluded_from_ = version;
+  const bool is_late_without_change =
+      version == good && version != directory.fallback && are_alike(version, directory.fallback);
+  if (is_excluded || is_late_without_change) excluded_from_ = version;
   return {.is_excluded = is_excluded};
 }
 
