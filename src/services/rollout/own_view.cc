@@ -134,7 +134,8 @@ void add_doubts_of_others(const Context& context, Facts& facts) {
 // A member that has left starts again without any former members, but with its keys. Then only the writer's name
 // shows that there is another part of the cluster.
 bool misses_writer(const Context& context, const Facts& facts) {
-  const bool is_on_its_own = component::has_restarted(context) && context.members.arrival().joined_at == kNever;
+  const bool is_on_its_own =
+      component::has_restarted(context) && !facts.has_saved_list && context.members.arrival().joined_at == kNever;
   return is_on_its_own && !facts.writer.empty() && !context.members.find(facts.writer).valid() &&
          !facts.is_skipped(facts.writer);
 }
