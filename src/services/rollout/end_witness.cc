@@ -8,6 +8,8 @@ using component::Context;
 
 namespace {
 
+// From the beginning of a hand-over to the end of the process.
+constexpr Duration kShutdownMax = std::chrono::seconds(5);
 // A member's last report may arrive this long after its farewell.
 constexpr Duration kLastReportDelay = std::chrono::seconds(2);
 
@@ -24,6 +26,12 @@ bool may_be_restart(const Context& context, const component::Outcome& outcome) {
 bool seems_running(const table::MemberTable& members, MemberId id) {
   return id.valid() && table::status_of(members.row(id)) == Status::alive && !members.is_unreachable(id) &&
          !members.has_said_farewell(id) && !members.row(id).refuses;
+}
+
+bool has_taken_effect(const Context& context, MemberId id, const OrderlyEnd& end) {
+  if (!seems_running(context.members, id)) return true;
+  const Time over_at = context.now.steady - end.ago + kShutdownMax;
+  return context.now.steady >= over_at && context.members.row(id).last_contact < over_at;
 }
 
 void EndWitness::on_report(const Context& context, MemberId id, const Participant& member, const Report& report) {
@@ -68,15 +76,16 @@ void EndWitness::on_sighting(const Context& context, MemberId id, const Particip
   if (farewell_) has_ended_in_order_ = true;
 }
 
-void EndWitness::on_told(const Context& context, MemberId id, const Participant& member, const OrderlyEnd& end) {
+bool EndWitness::on_told(const Context& context, MemberId id, const Participant& member, const OrderlyEnd& end) {
   const Report& report = member.report;
   const bool has_open_trial = has_begun(report.phase) && !has_ended_in_order_;
   const bool is_of_last_run = end.run == report.started || (end.run > report.started && !has_open_trial);
-  if (!member.is_known() || !end.is_announced || !is_of_last_run || crash_ != Crash::none) return;
+  if (!member.is_known() || !end.is_announced || !is_of_last_run || crash_ != Crash::none) return false;
   has_ended_in_order_ = true;
-  if (!seems_running(context.members, id))
-    note_farewell(context.now.steady, member, id.valid() ? context.members.row(id).incarnation : last_incarnation_,
-                  true);
+  if (!has_taken_effect(context, id, end)) return false;
+  note_farewell(context.now.steady, member, id.valid() ? context.members.row(id).incarnation : last_incarnation_,
+                true);
+  return true;
 }
 
 void EndWitness::note_farewell(Time now, const Participant& member, std::uint32_t incarnation, bool is_announced) {

@@ -11,9 +11,11 @@
 
 namespace hearsay::services::rollout {
 
-// This node has no sign of its own that the member has ended. An end that it was told of takes effect only with
-// such a sign, because the member may still be busy with its shutdown, or be back already.
+// This node has no sign of its own that the member has ended.
 bool seems_running(const table::MemberTable& members, MemberId id);
+// An end that this node was told of takes effect only with such a sign, or after some seconds without contact. The
+// member may still be busy with its shutdown, or be back already.
+bool has_taken_effect(const component::Context& context, MemberId id, const OrderlyEnd& end);
 
 class EndWitness {
  public:
@@ -22,8 +24,8 @@ class EndWitness {
   void on_outcome(const component::Context& context, const component::Outcome& outcome, const Participant& member);
   // `is_there`: it is alive and reachable, and publishes a report.
   void on_sighting(const component::Context& context, MemberId id, const Participant& member, bool is_there);
-  // Call it before each sighting, for as long as this end is known.
-  void on_told(const component::Context& context, MemberId id, const Participant& member, const OrderlyEnd& end);
+  // Call it before each sighting, for as long as this end is known. True: the member counts as gone by it.
+  bool on_told(const component::Context& context, MemberId id, const Participant& member, const OrderlyEnd& end);
 
   // It has left or shut down, and has not come back.
   bool has_said_farewell() const { return farewell_.has_value(); }

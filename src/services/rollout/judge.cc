@@ -254,6 +254,7 @@ class Judge {
     if (follows_the_plan && needs_witness()) ask_witness();
     verdict_.is_confirmed =
         run_.orders.is_at_once || (queue_.begun <= queue_.open() && (follows_the_plan || is_stage_confirmed()));
+    if (!verdict_.is_confirmed && !verdict_.stage_id.empty()) list_missing_confirmations();
     has_share ? describe_stage({queue_.order.begin(), open_end}) : describe_missing_share();
   }
 
@@ -295,11 +296,22 @@ class Judge {
   // agree.
   bool is_stage_confirmed() const { return is_confirmed_by(queue_.counted) && is_confirmed_by(queue_.steady); }
 
+  bool confirms_stage(const Participant& member) const {
+    return member.report.format < kReportFormat ||
+           std::ranges::count(member.report.confirms, verdict_.stage_id) > 0;
+  }
+
+  void list_missing_confirmations() {
+    for (const std::string& name : queue_.counted) {
+      if (const Participant& member = facts_.member(name); member.is_up() && !confirms_stage(member))
+        verdict_.unconfirmed_by.insert(name);
+    }
+  }
+
   bool is_confirmed_by(const std::vector<std::string>& names) const {
     const auto confirms = [this](const std::string& name) {
       const Participant& member = facts_.member(name);
-      return member.is_up() && (member.report.format < kReportFormat ||
-                                std::ranges::count(member.report.confirms, verdict_.stage_id) > 0);
+      return member.is_up() && confirms_stage(member);
     };
     const auto count = static_cast<std::size_t>(std::ranges::count_if(names, confirms));
     return 2 * count > names.size() || count == count_up(names, facts_);

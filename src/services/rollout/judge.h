@@ -26,7 +26,8 @@ struct Verdict {
   // Says who is in a stage, once one of them has announced its turn. Members confirm it in their reports. That is
   // needed where views may differ: in the first stage, and among late members, who have no plan.
   std::string stage_id{};
-  bool is_confirmed = false;  // those that have announced their turn may apply the version
+  bool is_confirmed = false;               // those that have announced their turn may apply the version
+  std::set<std::string> unconfirmed_by{};  // until then: the members that are up, and have yet to confirm the stage
   // In the stages between the first and the last, one member that has passed confirms each announcement. Otherwise
   // a member that seems to be away could begin unheard, and lose its turn to another one.
   std::string witness{};

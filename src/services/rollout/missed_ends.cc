@@ -13,12 +13,19 @@ namespace {
 
 constexpr Duration kEndsPauseMin = std::chrono::milliseconds(500);
 constexpr Duration kEndsPauseMax = std::chrono::seconds(16);
+constexpr Duration kConfirmationWait = std::chrono::seconds(2);
 
 }  // namespace
 
 std::set<std::string> silent_members(const Context& context, const Facts& facts, const Verdicts& verdicts) {
   std::set<std::string> names;
   if (!verdicts.late.lost.empty()) names.insert(verdicts.late.lost);
+  // Members that do not confirm this one's turn may only look alive. Another zone needs half a minute to tell.
+  if (const Participant& self = facts.member(context.config.name);
+      self.report.phase == Phase::announced && self.phase_age >= kConfirmationWait) {
+    for (const Verdict* verdict : {&verdicts.present, &verdicts.late})
+      names.insert(verdict->unconfirmed_by.begin(), verdict->unconfirmed_by.end());
+  }
   const Run& run = facts.present;
   if (facts.is_present_good() || run.halt) return names;
   if (!verdicts.present.lost.empty()) names.insert(verdicts.present.lost);

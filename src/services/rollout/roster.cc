@@ -153,9 +153,9 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   // Behind a partition, it may have been down without a gap in what this node has of it.
   if (is_there && !member.may_be_up() && members.row(id).incarnation != seen.end.last_incarnation())
     seen.reporting_since = now;
-  if (const auto end = former_->ends().find(facts.prefix, name, context.now))
-    seen.end.on_told(context, id, member, *end);
-  seen.end.on_sighting(context, id, member, is_there);
+  const auto told_end = former_->ends().find(facts.prefix, name, context.now);
+  const bool has_gone = told_end && seen.end.on_told(context, id, member, *told_end);
+  seen.end.on_sighting(context, id, member, is_there && !has_gone);
   const Time absent_since = std::min(seen.absent_since, now);
   Presence presence = presence_of(members, sighting, member, seen, now - absent_since);
   if (presence == Presence::down && has_reported_behind_cut(context, id, seen.changed_at))

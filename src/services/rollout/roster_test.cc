@@ -201,6 +201,21 @@ TEST_F(RolloutRosterInTrial, an_old_farewell_does_not_excuse_a_run_that_only_rep
   EXPECT_TRUE(halts());
 }
 
+TEST_F(RolloutRoster, a_member_asks_for_those_that_do_not_confirm_its_turn_although_they_look_alive) {
+  facts.present.plan = Plan{.version = "new", .stages = "1", .order = {"self"}, .gone = {"n2"}};
+  add(2);
+  report("n2", 7);
+  const Report announced{
+      .prefix = "web/", .trial = facts.present.trial(), .phase = Phase::announced, .format = kReportFormat};
+  roster.on_report(context(), facts, "self", announced);
+  steady += std::chrono::seconds(6);
+  roster.refresh(context(), facts);
+  EXPECT_TRUE(silent_members(context(), facts, judge(facts)).contains("n2"));
+  roster.on_told_end(context(), facts, "n2", {.run = 7, .ago = std::chrono::seconds(5), .is_announced = true});
+  roster.refresh(context(), facts);
+  EXPECT_EQ(facts.member("n2").presence, Presence::departed);
+}
+
 TEST_F(RolloutRosterInTrial, a_shutdown_right_after_the_reboot_does_not_hide_a_crash) {
   hear(alive("n2", 17, 2));
   hear(table::NewLifeClaim{"n2", 5});

@@ -308,9 +308,8 @@ void Rollouts::on_outcome(Context& context, const component::Outcome& outcome) {
       outcome.after != Status::alive) {
     for (const auto& [prefix, session] : sessions_) publish(context, session.report());
   }
-  // A node may join again after its leave.
-  if (context.members.is_self(outcome.member) && outcome.before != Status::alive && outcome.after == Status::alive)
-    life_ = Life::running;
+  const bool has_joined_again = outcome.before != Status::alive && outcome.after == Status::alive;
+  if (context.members.is_self(outcome.member) && has_joined_again && life_ != Life::running) begin_new_run(context);
   for (auto& [name, tracker] : trackers_) tracker.on_outcome(context, outcome);
 }
 

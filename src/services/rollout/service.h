@@ -53,6 +53,7 @@ class Rollouts final : public Service {
   void publish(Context& context, const Report& report);
 
   // In service_hand_over.cc.
+  void begin_new_run(Context& context);
   std::optional<Error> error_of_unheard_leave(const Context& context);
   EndsByPrefix ends_to_hand_over(const Context& context);
   void continue_hand_over(Context& context);

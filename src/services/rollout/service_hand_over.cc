@@ -48,6 +48,15 @@ void Rollouts::on_command(Context& context, CommandId id, const HandOverRollouts
   continue_hand_over(context);
 }
 
+// A node may join again after its leave. The end that it has handed over must not explain a later silence.
+void Rollouts::begin_new_run(Context& context) {
+  life_ = Life::running;
+  for (auto& [prefix, session] : sessions_) {
+    session.on_start(context.now.wall);
+    publish(context, session.report());
+  }
+}
+
 // A member that shuts down reports again when it returns, but one that has left never does.
 std::optional<Error> Rollouts::error_of_unheard_leave(const Context& context) {
   const std::string& self = context.config.name;
