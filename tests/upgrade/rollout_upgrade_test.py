@@ -1,6 +1,7 @@
 """Agents and syncs of the last release and of the present program roll out together, on the records of the former."""
 import signal
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -71,3 +72,20 @@ def test_an_orderly_end_during_a_soak_does_not_hold_up_an_old_member(fleet, how)
         first.end(signal.SIGTERM)
     run(writer, "rollout status web/ --wait --timeout 80s")
     assert has(old) == "3"
+
+
+@pytest.mark.long
+def test_a_fleet_can_be_replaced_while_only_an_old_seed_keeps_running(fleet):
+    workers = fleet.in_order(2, soak="20s", stages="1")
+    seed = fleet.cluster.hearsay("n3", "--join", workers[0].address, program=RELEASED, profile="lan").start()
+    run(workers[0], "kv put web/conf 3 --wait 3")
+    wait_until("the first has it", lambda: rollout(seed)["members"][0]["state"] == "soaking")
+    for one in workers:
+        one.sync.terminate()
+        one.sync.wait()
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda one: one.leave(), workers))
+    newcomers = [fleet.add() for _ in workers]
+    for one in newcomers:
+        fleet.sync(one)
+    wait_until("they have it", lambda: rollout(newcomers[0])["state"] == "done" and all(has(one) == "3" for one in newcomers), 90)

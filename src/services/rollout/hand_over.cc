@@ -15,6 +15,7 @@ namespace {
 constexpr std::size_t kHandOverTriesMax = 32;
 // After this time, further members are asked, or one confirmation is enough.
 constexpr Duration kHandOverPatience = std::chrono::milliseconds(250);
+constexpr Duration kLastRecordsSpread = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -26,7 +27,7 @@ void HandOver::begin(const Context& context, CommandId id, const HandOverRollout
   due_ = context.now.steady;
 }
 
-void HandOver::proceed(Context& context, const Witnesses& witnesses, ByteView message) {
+HandOver::Next HandOver::proceed(Context& context, const Witnesses& witnesses, ByteView message) {
   const Time now = context.now.steady;
   if (confirmed_ >= kWitnessesAsked || now >= deadline_) return finish(context);
   const std::size_t expected = confirmed_ + (now - asked_at_ < kHandOverPatience ? streams_.size() : 0);
@@ -40,6 +41,7 @@ void HandOver::proceed(Context& context, const Witnesses& witnesses, ByteView me
   }
   if (streams_.empty() && (confirmed_ > 0 || !witnesses.may_grow)) return finish(context);
   due_ = std::min(deadline_, context.after(kHandOverPatience));
+  return Next::nothing;
 }
 
 void HandOver::on_answer(const Context& context, StreamId stream, bool is_witness) {
@@ -55,10 +57,21 @@ void HandOver::on_stream_end(const Context& context, StreamId stream) {
   if (std::erase(streams_, stream) > 0) due_ = context.now.steady;
 }
 
-void HandOver::finish(Context& context) {
+void HandOver::on_declined(const Context& context, StreamId stream) {
+  if (std::ranges::count(streams_, stream) > 0) was_declined_ = true;
+  on_stream_end(context, stream);
+}
+
+HandOver::Next HandOver::finish(Context& context) {
+  if (std::exchange(was_declined_, false) && confirmed_ == 0) {
+    streams_.clear();
+    due_ = deadline_ = context.after(kLastRecordsSpread);
+    return Next::write_records;
+  }
   for (const CommandId command : commands_)
     if_unheard_ ? refuse(context, command, *if_unheard_) : done<HandOverRollouts>(context, command, {});
   *this = {};
+  return Next::nothing;
 }
 
 }  // namespace hearsay::services::rollout

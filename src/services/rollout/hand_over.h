@@ -19,24 +19,30 @@ class HandOver {
     std::vector<MemberId> members;  // the best one first
     bool may_grow = false;          // a new member is being probed
   };
+  enum class Next : std::uint8_t {
+    nothing,
+    write_records,  // only members of release 0.4 keep running, which decline the message, but store keys
+  };
 
   // `if_unheard`: how the command ends if no member that keeps running answers.
   void begin(const component::Context& context, CommandId id, const HandOverRollouts& command,
              std::optional<Error> if_unheard);
   // Sends the message to the next of these members, or ends the commands. Call it at next_deadline().
-  void proceed(component::Context& context, const Witnesses& witnesses, ByteView message);
+  Next proceed(component::Context& context, const Witnesses& witnesses, ByteView message);
   void on_answer(const component::Context& context, StreamId stream, bool is_witness);
   void on_stream_end(const component::Context& context, StreamId stream);
+  void on_declined(const component::Context& context, StreamId stream);
   Time next_deadline() const { return due_; }
 
  private:
-  void finish(component::Context& context);
+  Next finish(component::Context& context);
 
   std::vector<CommandId> commands_;
   std::optional<Error> if_unheard_;
   std::set<MemberId> asked_;
   std::vector<StreamId> streams_;
   std::size_t confirmed_ = 0;
+  bool was_declined_ = false;
   Time asked_at_{};  // the last member
   Time due_ = kNever;
   Time deadline_ = kNever;

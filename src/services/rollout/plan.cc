@@ -230,11 +230,10 @@ Plan make_plan(const Facts& facts) {
   return plan;
 }
 
-Plan plan_with_ends(const Facts& facts) {
+Plan plan_with_ends(const Facts& facts, const EndsByName& ends) {
   Plan plan = facts.present.plan.value();
   const auto maybe_note = [&](const std::string& name) {
-    const auto& end = facts.member(name).end;
-    if (end && plan.ended.size() < kStartsNotedMax) plan.ended[name] = end->run;
+    if (ends.contains(name) && plan.ended.size() < kStartsNotedMax) plan.ended[name] = ends.at(name).run;
   };
   std::ranges::for_each(plan.order, maybe_note);
   std::ranges::for_each(plan.absent, maybe_note);

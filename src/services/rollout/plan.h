@@ -2,6 +2,7 @@
 // own view of who is there, because two of them could then take the same turn. They wait for the revised plan.
 #pragma once
 
+#include "services/rollout/known_ends.h"
 #include "services/rollout/queue.h"
 
 namespace hearsay::services::rollout {
@@ -16,7 +17,7 @@ Plan make_plan(const Facts& facts);
 // The plan as it should be now. REQUIRES: there is one, and `queue` is its planned_queue().
 Plan revise_plan(const Facts& facts, const Queue& queue);
 inline Plan revise_plan(const Facts& facts) { return revise_plan(facts, planned_queue(facts)); }
-// The present plan with the orderly ends that it does not show yet. REQUIRES: there is one.
-Plan plan_with_ends(const Facts& facts);
+// The present plan with these ends, as far as it still counts their members. REQUIRES: there is one.
+Plan plan_with_ends(const Facts& facts, const EndsByName& ends);
 
 }  // namespace hearsay::services::rollout

@@ -147,7 +147,7 @@ struct Plan {
   // them as absent again, or two nodes would revise the plan in turn for ever.
   std::set<std::string> removed{};
   std::set<std::string> returned{};  // `started` has a later run of these than it had at first
-  // These runs of members in `order` or `absent` have ended in order, says their last witness as it shuts down.
+  // These runs of members in `order` or `absent` have ended in order, says their last witness as it ends.
   std::map<std::string, std::uint64_t> ended{};
   bool operator==(const Plan&) const = default;
   void each(auto field) {

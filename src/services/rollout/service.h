@@ -27,6 +27,9 @@ class Rollouts final : public Service {
   void on_stream_end(Context& context, StreamId stream, const std::string& /*why*/) override {
     hand_over_.on_stream_end(context, stream);
   }
+  void on_declined(Context& context, StreamId stream, const std::string& /*why*/) override {
+    hand_over_.on_declined(context, stream);
+  }
   void on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) override;
   void on_kv_changed(Context& context, const std::vector<std::string>& keys) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
@@ -55,6 +58,8 @@ class Rollouts final : public Service {
   // In service_hand_over.cc.
   void begin_new_run(Context& context);
   std::optional<Error> error_of_unheard_leave(const Context& context);
+  void write_last_records(Context& context, EndsByPrefix ends);
+  EndsByPrefix ends_of_others(const Context& context);
   EndsByPrefix ends_to_hand_over(const Context& context);
   void continue_hand_over(Context& context);
   bool on_hand_over(Context& context, const Origin& origin, ByteView body);

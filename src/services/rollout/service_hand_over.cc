@@ -41,9 +41,8 @@ void Rollouts::on_command(Context& context, CommandId id, const HandOverRollouts
   life_ = command.is_leaving ? Life::leaving : std::max(life_, Life::shutting_down);
   if (trackers_.empty() && former_.ends().recent(context.now).empty())
     return done<HandOverRollouts>(context, id, {});
-  if (is_last_running(context) && !command.is_leaving && context.config.kv.keep) {
-    for (auto& [key, tracker] : trackers_) tracker.write_last_records(context);
-  }
+  if (is_last_running(context) && !command.is_leaving && context.config.kv.keep)
+    write_last_records(context, ends_of_others(context));
   hand_over_.begin(context, id, command, command.is_leaving ? error_of_unheard_leave(context) : std::nullopt);
   continue_hand_over(context);
 }
@@ -72,9 +71,18 @@ std::optional<Error> Rollouts::error_of_unheard_leave(const Context& context) {
   return std::nullopt;
 }
 
-EndsByPrefix Rollouts::ends_to_hand_over(const Context& context) {
+void Rollouts::write_last_records(Context& context, EndsByPrefix ends) {
+  for (auto& [key, tracker] : trackers_) tracker.write_last_records(context, ends[tracker.facts().prefix]);
+}
+
+EndsByPrefix Rollouts::ends_of_others(const Context& context) {
   EndsByPrefix ends = former_.ends().recent(context.now);
   for (auto& [key, tracker] : trackers_) tracker.update_with_own_view(context, ends[tracker.facts().prefix]);
+  return ends;
+}
+
+EndsByPrefix Rollouts::ends_to_hand_over(const Context& context) {
+  EndsByPrefix ends = ends_of_others(context);
   for (const auto& [prefix, session] : sessions_) {
     if (!session.can_vouch_for_end(trackers_.at(report_key(prefix)).facts())) continue;
     ends[prefix][context.config.name] = {
@@ -103,8 +111,9 @@ void Rollouts::continue_hand_over(Context& context) {
     return is_unprobed(context, id) && seems_running(context.members, id) && !is_witness(id);
   });
   if (!unprobed.empty()) registry_->request_probe(unprobed.front());
-  hand_over_.proceed(context, {members_by_last_contact(context, is_witness), !unprobed.empty()},
-                     wire::encoded(message));
+  const HandOver::Witnesses witnesses{members_by_last_contact(context, is_witness), !unprobed.empty()};
+  if (hand_over_.proceed(context, witnesses, wire::encoded(message)) == HandOver::Next::write_records)
+    write_last_records(context, ends);
 }
 
 bool Rollouts::on_hand_over(Context& context, const Origin& origin, ByteView body) {

@@ -229,7 +229,7 @@ void Tracker::write_records(Context& context) {
   }
 }
 
-void Tracker::write_last_records(Context& context) {
+void Tracker::write_last_records(Context& context, const EndsByName& ends) {
   refresh(context);
   const Run& run = facts_.present;
   const Verdict& verdict = verdicts_.present;
@@ -238,7 +238,7 @@ void Tracker::write_last_records(Context& context) {
   std::vector<WriteKv> writes;
   if (verdict.due == Verdict::Due::halt && !verdict.failure.is_by_silence) {
     writes = ledger.writes_for(facts_, run, verdict);
-  } else if (Plan plan = plan_with_ends(facts_); plan != run.plan) {
+  } else if (Plan plan = plan_with_ends(facts_, ends); plan != run.plan) {
     writes.push_back({std::vector{ledger.plan_change(run, std::move(plan))}});
   }
   for (const WriteKv& write : writes) services_.on_command(context, Ask(CommandId{}, write));

@@ -29,8 +29,8 @@ class Tracker {
   void on_ends(const Context& context, const std::vector<wire::RolloutEnds::Member>& ends);
   // Adds the ends that this node has seen, and removes those that it doubts.
   void update_with_own_view(const Context& context, EndsByName& ends);
-  // This node shuts down, and has nobody to hand over to. Puts what only it knows into the records.
-  void write_last_records(Context& context);
+  // This node ends, and has nobody to hand over to. Puts what only it knows into the records.
+  void write_last_records(Context& context, const EndsByName& ends);
 
   // Brings the facts and verdicts up to date.
   void refresh(const Context& context);
