@@ -80,7 +80,8 @@ struct Facts {
   Duration written_ago{};  // by wall clocks, so it may only make a decision more careful
   std::string writer{};    // of the latest value
   bool sees_writer = true;
-  Duration records_age{};                            // since one of them has changed
+  bool may_have_lost_writer = false;  // together with other members, and its silence is not noticed yet
+  Duration records_age{};             // since one of them has changed
   Rollout::Cause blocked_by = Rollout::Cause::none;  // nothing can be decided
   std::string blocked_reason{};
   bool lacks_room = false;  // for all keys

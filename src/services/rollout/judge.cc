@@ -293,7 +293,7 @@ class Judge {
   }
 
   // Two different views of a stage cannot both have a majority. If exactly half of the members are up, all must
-  // agree.
+  // agree, and the writer must be on their side.
   bool is_stage_confirmed() const { return is_confirmed_by(queue_.counted) && is_confirmed_by(queue_.steady); }
 
   bool confirms_stage(const Participant& member) const {
@@ -314,7 +314,8 @@ class Judge {
       return member.is_up() && confirms_stage(member);
     };
     const auto count = static_cast<std::size_t>(std::ranges::count_if(names, confirms));
-    return 2 * count > names.size() || count == count_up(names, facts_);
+    const bool wins_tie = count == count_up(names, facts_) && !facts_.may_have_lost_writer;
+    return names.empty() || 2 * count > names.size() || wins_tie;
   }
 
   // ---- what it waits for ----

@@ -373,6 +373,15 @@ TEST_F(RolloutJudge, a_member_that_shut_down_in_its_trial_is_not_counted_again_w
   EXPECT_TRUE(verdict().rollout.line().starts_with("stage 1 of 1: stopping"));
 }
 
+TEST_F(RolloutJudge, half_of_the_members_begin_only_once_the_writer_is_known_to_be_on_their_side) {
+  set("def", Presence::unsure);
+  set("a", Phase::announced);
+  confirm("abc");
+  EXPECT_TRUE(verdict().is_confirmed);
+  facts.may_have_lost_writer = true;
+  EXPECT_FALSE(verdict().is_confirmed);
+}
+
 TEST_F(RolloutJudge, nothing_is_done_unless_somebody_has_passed) {
   for (auto& [name, member] : facts.members) member.report.excluded = "new";
   facts.present.plan = revise_plan(facts);

@@ -189,6 +189,17 @@ bool was_left_alone(const Context& context, const Facts& facts) {
   return since_departure <= since_loss;
 }
 
+// The members behind a cut are suspected one by one, so for some seconds both sides may still see the writer.
+bool may_have_lost_writer(const Context& context, const Facts& facts, MemberId writer) {
+  if (!writer.valid() || context.members.is_self(writer)) return false;
+  Duration since_loss = facts.former.empty() ? kReportWait : uptime_of(context);
+  for (const auto& [name, member] : facts.members) {
+    if (member.presence == Presence::down || member.presence == Presence::unsure)
+      since_loss = std::min(since_loss, member.absent_for);
+  }
+  return since_loss < kReportWait && context.members.row(writer).last_contact < context.now.steady - since_loss;
+}
+
 // Compares the members that this node still sees with those that it has lost in the same incident.
 void weigh_losses(const Context& context, Facts& facts) {
   Duration incident = kSameIncident;
@@ -216,6 +227,7 @@ void weigh_losses(const Context& context, Facts& facts) {
   }
   const MemberId writer = members.find(facts.writer);
   facts.sees_writer = writer.valid() && is_seen(members, writer);
+  facts.may_have_lost_writer = may_have_lost_writer(context, facts, writer);
   facts.is_in_minority = lost > seen;
   facts.is_alone = members.up() <= 1;
   facts.is_cut_off = lost > 0 && facts.is_alone && !was_left_alone(context, facts);
