@@ -43,11 +43,15 @@ void EndWitness::on_report(const Context& context, MemberId id, const Participan
     farewell_.reset();
   }
   if (report != member.report) crash_ = Crash::none;
+  reported_at_ = context.now.steady;
   if (id.valid()) reported_in_ = context.members.row(id).incarnation;
 }
 
 void EndWitness::on_outcome(const Context& context, const component::Outcome& outcome, const Participant& member) {
   leave_.on_outcome(outcome);
+  // The table only catches up with the run whose reports have just come.
+  if (outlived_incarnation_ && context.now.steady - reported_at_ <= kLastReportDelay)
+    reported_in_ = context.members.row(outcome.member).incarnation;
   const bool has_old_report = context.members.row(outcome.member).incarnation != reported_in_;
   if (may_be_restart(context, outcome) && has_old_report && has_begun(member.report.phase) && !has_ended_in_order_)
     crash_ = std::max(crash_, Crash::unreported);

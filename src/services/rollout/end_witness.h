@@ -61,6 +61,7 @@ class EndWitness {
   Crash crash_ = Crash::none;
   std::uint32_t last_incarnation_ = 0;
   std::uint32_t reported_in_ = 0;  // its incarnation when its last report came
+  Time reported_at_{};
   Time there_since_ = kNever;
 };
 

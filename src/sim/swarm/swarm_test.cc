@@ -72,6 +72,7 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {61009, "after a cut, a member's reports came before its return, so its old farewell excused its death"},
       {66226, "a late member whose files did not change opened the second stage for those whose files did"},
       {65926, "a seed restarted just after the writer had left, and waited for that one"},
+      {71570, "a member's reports came before its return, which then looked like a restart in its trial"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
