@@ -140,6 +140,16 @@ bool misses_writer(const Context& context, const Facts& facts) {
          !facts.is_skipped(facts.writer);
 }
 
+// Only this node's saved peers have that member. Neither a running participant nor the last plan knows of a sync
+// there.
+bool was_bystander(const Context& context, const Facts& facts, const std::string& name) {
+  const bool is_only_saved = context.members.row(context.members.find(name)).incarnation == 0;
+  if (!is_only_saved || !facts.has_census || !facts.has_saved_list || facts.former.contains(name)) return false;
+  const auto& plan = facts.good.plan;
+  return !plan ||
+         (std::ranges::count(plan->order, name) == 0 && !plan->absent.contains(name) && !plan->gone.contains(name));
+}
+
 // Members that have shut down do not count towards the share. So the others may have had a plan of their own, which
 // the returning ones would repeat with a second first stage.
 void find_unheard_members(const Context& context, Facts& facts) {
@@ -151,6 +161,7 @@ void find_unheard_members(const Context& context, Facts& facts) {
   if (facts.present.plan || facts.is_present_good() || facts.written_ago <= uptime) return;
   const auto has_reported = [&](const std::string& name) { return facts.member(name).is_known(); };
   facts.unheard = missed_members(context, facts);
+  std::erase_if(facts.unheard, [&](const std::string& name) { return was_bystander(context, facts, name); });
   facts.awaits_former = members.arrival().missed > 0;
   if (!facts.awaits_former && misses_writer(context, facts)) facts.unheard.push_back(facts.writer);
   std::erase_if(facts.unheard, has_reported);
