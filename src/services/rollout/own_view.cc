@@ -1,6 +1,7 @@
 #include "services/rollout/own_view.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "services/rollout/leave_witness.h"
 #include "services/rollout/queue.h"
@@ -111,6 +112,15 @@ bool may_lack_reports(const Context& context, const Facts& facts) {
   });
 }
 
+// A member that returns may have the only copy of the plan, and its report arrives before its keys.
+bool may_await_plan(const Context& context, const Facts& facts) {
+  constexpr Duration kRecordsWait = std::chrono::seconds(5);
+  return std::ranges::any_of(facts.members, [&](const auto& entry) {
+    const auto& [name, member] = entry;
+    return name != context.config.name && member.report.is_resumed() && member.reporting_for < kRecordsWait;
+  });
+}
+
 // Any member may write the plan, so it is not enough that the one with a doubt waits.
 void add_doubts_of_others(const Context& context, Facts& facts) {
   std::set<std::string> names;
@@ -163,9 +173,15 @@ void find_unheard_members(const Context& context, Facts& facts) {
   facts.unheard = missed_members(context, facts);
   std::erase_if(facts.unheard, [&](const std::string& name) { return was_bystander(context, facts, name); });
   facts.awaits_former = members.arrival().missed > 0;
+  // The table gets no row for a saved member that is ephemeral.
+  if (facts.has_saved_list && !facts.awaits_former) {
+    std::ranges::copy_if(facts.former, std::back_inserter(facts.unheard),
+                         [&](const std::string& name) { return !members.find(name).valid(); });
+  }
   if (!facts.awaits_former && misses_writer(context, facts)) facts.unheard.push_back(facts.writer);
   std::erase_if(facts.unheard, has_reported);
-  facts.awaits_reports = facts.awaits_former || (uptime < kReportWait && may_lack_reports(context, facts));
+  facts.awaits_reports = facts.awaits_former || may_await_plan(context, facts) ||
+                         (uptime < kReportWait && may_lack_reports(context, facts));
   facts.own_unheard = facts.unheard;
   facts.own_unheard.resize(std::min(facts.own_unheard.size(), kUnheardReportedMax));
   add_doubts_of_others(context, facts);
