@@ -412,7 +412,12 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
   next_ = run.version;
   const bool is_prepared = is_prepared_for(step, in.facts, run.version);
   const bool is_excluded = is_prepared && step.is_excluded;
-  if (is_excluded) report_.excluded = run.version;
+  if (is_excluded) {
+    report_.excluded = run.version;
+    was_excluded_while_behind_ = &run == &in.facts.present && report_.fallback != in.facts.good.version;
+  } else if (was_excluded_while_behind_ && report_.excluded == run.version && &run == &in.facts.good) {
+    report_.excluded.clear();
+  }
   if (is_prepared && !is_excluded && &run == &in.facts.present) report_.excluded.clear();
   const bool is_ready = is_prepared ? step.not_ready.empty() : !step.prepared;
   // It cannot speak for a change that it does not get. After the stages it catches up like any other.

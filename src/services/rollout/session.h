@@ -102,10 +102,11 @@ class Session {
   bool has_read_store_ = false;
   Time crash_judged_by_ = kNever;
   Time healthy_since_ = kNever;
-  Time failing_since_ = kNever;      // a new member's commands
-  bool had_planned_turn_ = false;    // its last one, as opposed to a turn among the late members
-  std::optional<bool> was_healthy_;  // before it applied the version; none: this agent has started since
-  bool had_contact_ = false;         // with another member, during this trial
+  Time failing_since_ = kNever;             // a new member's commands
+  bool was_excluded_while_behind_ = false;  // so that version changes its files all the same
+  bool had_planned_turn_ = false;           // its last one, as opposed to a turn among the late members
+  std::optional<bool> was_healthy_;         // before it applied the version; none: this agent has started since
+  bool had_contact_ = false;                // with another member, during this trial
 };
 
 }  // namespace hearsay::services::rollout
