@@ -66,7 +66,8 @@ std::optional<Error> Rollouts::error_of_unheard_leave(const Context& context) {
     if (facts.present.version.empty() || facts.is_present_good() || facts.present.halt) continue;
     return Error{Errc::unreachable,
                  "no member that keeps running has confirmed that this one leaves during the rollout of " + prefix,
-                 "if the rollout waits for it later, run `hearsay rollout skip " + prefix + " " + self + "`"};
+                 "if the rollout waits for it later, run `hearsay rollout skip " + prefix + " " + self +
+                     "`, and the same for those that have left just before it"};
   }
   return std::nullopt;
 }
