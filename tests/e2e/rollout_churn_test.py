@@ -1,6 +1,7 @@
 """Rollouts on real agents that leave, shut down, restart and are replaced."""
 import json
 import signal
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -194,3 +195,16 @@ def test_no_skip_is_advised_for_a_member_that_has_left_after_its_failure(fleet):
     wait_until("it is missed", lambda: first.name not in names_up(second))
     status = run(second, "rollout status web")
     assert "rollout resume" in status and "rollout skip" not in status
+
+
+def test_a_pause_of_the_agent_is_not_taken_for_the_silence_of_its_sync(fleet):
+    (only,) = fleet.in_order(1, soak="5s")
+    run(only, "kv put web/conf 3")
+    wait_until("it soaks", lambda: rollout(only)["members"][0]["state"] == "soaking")
+    for process in (only.sync, only.process):
+        process.send_signal(signal.SIGSTOP)
+    time.sleep(10.2)  # just beyond the time for the next step
+    only.process.send_signal(signal.SIGCONT)
+    time.sleep(1)
+    only.sync.send_signal(signal.SIGCONT)
+    assert "done: 1 member has" in run(only, "rollout status web --wait")

@@ -331,14 +331,13 @@ void Rollouts::end_deserted_trackers(const Context& context) {
 }
 
 void Rollouts::on_time(Context& context) {
+  // Any late timer shows a pause, also one that has ended just at the deadline of a session.
+  const bool was_paused = context.now.steady - context.config.contact.pause_min > next_deadline();
   for (auto& [prefix, session] : sessions_) {
+    if (was_paused) session.extend(context.now.steady);
     if (context.now.steady < session.deadline()) continue;
-    if (context.now.steady - session.deadline() > context.config.contact.pause_min) {
-      session.extend(context.now.steady);
-    } else {
-      session.on_silence(trackers_.at(report_key(prefix)).facts().good.version);
-      publish(context, session.report());
-    }
+    session.on_silence(trackers_.at(report_key(prefix)).facts().good.version);
+    publish(context, session.report());
   }
   for (auto& [name, tracker] : trackers_) tracker.on_time(context);
   end_deserted_trackers(context);
