@@ -268,10 +268,12 @@ class Judge {
     for (const std::string& name : names) verdict_.stage_id = id_of({verdict_.stage_id, name});
   }
 
-  // A stage may be the last one only because members are absent. Another edition of the plan may give them its
-  // places.
+  // New machines can add a stage behind the last one. So only a large last stage has no witness, which would slow
+  // it down; of so many announcements, others hear some in any case. But a stage may be the last one only because
+  // members are absent, and another edition of the plan may give them its places.
   bool needs_witness() const {
-    if (queue_.stage() < queue_.ends.size()) return true;
+    const std::size_t stage_size = queue_.open() - queue_.ends[queue_.stage() - 2];
+    if (queue_.stage() < queue_.ends.size() || stage_size <= kAnnouncementsMax) return true;
     const Plan& plan = run_.plan.value();
     return queue_.stage() < stage_ends(plan.stages, plan.order.size() + plan.absent.size()).size();
   }

@@ -28,7 +28,7 @@ struct Verdict {
   std::string stage_id{};
   bool is_confirmed = false;               // those that have announced their turn may apply the version
   std::set<std::string> unconfirmed_by{};  // until then: the members that are up, and have yet to confirm the stage
-  // In the stages between the first and the last, one member that has passed confirms each announcement. Otherwise
+  // After the first stage, one member that has passed confirms each announcement. Otherwise
   // a member that seems to be away could begin unheard, and lose its turn to another one.
   std::string witness{};
   std::vector<std::string> announcements{};  // for the witness to confirm

@@ -285,9 +285,16 @@ TEST_F(RolloutJudge, replaced_members_leave_the_plan_only_on_the_side_that_runs_
   EXPECT_EQ(revise_plan(facts).absent, std::set<std::string>{"e"}) << "a node that has missed it must not undo it";
 }
 
-TEST_F(RolloutJudge, a_stage_that_is_the_last_only_because_members_are_absent_has_a_witness) {
+TEST_F(RolloutJudge, the_last_stage_has_a_witness_if_it_is_small_or_the_last_only_because_members_are_absent) {
   facts.present.plan = Plan{"new", "1,3", {"a", "b", "c"}};
   set("a", Phase::passed);
+  EXPECT_EQ(verdict().witness, "a");
+  facts.present.plan->stages = "1,34";
+  for (int number = 0; number < 31; ++number) {
+    const std::string name = "n" + std::to_string(number);
+    facts.members[name] = facts.member("b");
+    facts.present.plan->order.push_back(name);
+  }
   EXPECT_EQ(verdict().witness, "");
   facts.present.plan->absent = {"d"};
   EXPECT_EQ(verdict().witness, "a");

@@ -108,8 +108,8 @@ class Revision {
 
   // A crash may be noticed only after the member's stage has begun. But it applies nothing until one that has
   // passed has heard its announcement, and that one would have halted the rollout by now, unless it has forgotten.
-  // The last stage has no witness, and no later one to protect. A member that returns from it can still halt the
-  // version.
+  // A large last stage has no witness, and no later one to protect. A member that returns from it can still halt
+  // the version.
   bool would_witness_know() const {
     return std::ranges::all_of(queue_.order, [this](const std::string& name) {
       const Participant& member = facts_.member(name);

@@ -76,6 +76,7 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {71609, "a member without a sync had left while the deployer was down, and might have tried the version"},
       {85436, "only an ephemeral member that was down had the plan, and the others made a second one"},
       {87694, "an unchanged member opened a stage for excluded ones that lacked the version before"},
+      {96217, "the last stage died unheard, and new machines took its places"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
