@@ -3,9 +3,11 @@
 
 #include "services/rollout/census.h"
 #include "services/rollout/roster.h"
+#include "services/rollout/service.h"
 #include "support/component_fixture.h"
 #include "support/openssl_aead.h"
 #include "support/records_fixture.h"
+#include "wire/encoded.h"
 
 namespace hearsay::services::rollout::test {
 
@@ -67,6 +69,24 @@ TEST_F(RolloutPermission, a_barred_member_cannot_make_up_participants) {
   census.on_answer(asking, facts, stream, {"", wire::RolloutCensus::Coverage::complete, {{"m11"}, {"made-up"}}});
   EXPECT_TRUE(former.of("web/").contains("m11"));
   EXPECT_FALSE(former.of("web/").contains("made-up"));
+}
+
+TEST_F(RolloutPermission, a_barred_member_cannot_hand_over_ends_even_in_the_name_of_another) {
+  Rollouts service(config, base::Rng(1));
+  bar(10);
+  const auto leaves_after = [&](const std::string& sealed_by, const std::string& sender) {
+    component::Origin origin = on_stream(tests::ip(10), 1);
+    origin.sealed = true;
+    origin.sender = keys.records.certificate(keys.records.keys_of(sealed_by).at(0));
+    const Bytes message =
+        wire::encoded(wire::RolloutHandOver{.sender = sender, .prefixes = {{"web/", {{"n2", 7, 0, true, true}}}}});
+    Context receiving = with_keys();
+    service.on_message(receiving, origin, wire::HearsayType::rollout_hand_over, ByteView(message).subspan(3));
+    return service.read(ReadRolloutParticipants{now().wall}, steady).size();
+  };
+  EXPECT_EQ(leaves_after("m10", "m10"), 0u);
+  EXPECT_EQ(leaves_after("m10", "m11"), 0u);
+  EXPECT_EQ(leaves_after("m11", "m11"), 1u);
 }
 
 }  // namespace hearsay::services::rollout::test
