@@ -293,6 +293,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1980184, "a new machine got the address of one that the version had killed, which then seemed to have left"},
       {2020952, "a wiped member took an old one for new, and let it replace a suspect behind a cut"},
       {2101172, "an ephemeral member behind a cut stopped counting, because another node had forgotten it first"},
+      {2507257, "the status had no row for a saved member that might have tried the version"},
+      {2514123, "the same for ephemeral members that all had forgotten"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)
