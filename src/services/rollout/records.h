@@ -59,6 +59,7 @@ struct Report {
   bool is_stopped = false;          // its sync does not run
   bool has_ended = false;           // its sync was told to end, or its agent leaves
   std::uint32_t interruptions = 0;  // of this trial, by an end or a restart
+  std::uint32_t repeats = 0;        // of tasks, ever; it is a part of their ids, so it is never reset
   bool is_edited = false;           // only in the saved text: the sync has changed it without its agent
 
   // A trial that has failed here, and that its agent did not know after a restart. The store may only be behind.
@@ -102,6 +103,7 @@ struct Report {
     field("stopped", is_stopped);
     field("ended", has_ended);
     field("interruptions", interruptions);
+    field("repeats", repeats);
     field("edited", is_edited);
     field("unknown_trial", unknown_trial);
     field("unknown_failure", unknown_failure);

@@ -48,6 +48,11 @@ bool is_late_turn_without_change(const Report& report, const StepRollout& step) 
   return report.is_late && !report.is_new && had_other_version && step.is_unchanged;
 }
 
+// It follows from the saved report alone, so it stays the same when the agent restarts.
+std::string id_of_trial_task(const Report& report) {
+  return report.repeats == 0 ? report.trial : report.trial + "-" + std::to_string(report.repeats);
+}
+
 bool misses_most_participants(const Facts& facts, const Verdicts& verdicts) {
   const Queue& queue = (facts.present.plan && !facts.is_present_good() ? verdicts.present : verdicts.late).queue;
   return 2 * queue.reachable < queue.counted.size();
@@ -106,7 +111,7 @@ void Session::forget_last_task(const StepRollout& step) {
   if (!step.fault.empty() && step.done.starts_with(report_.trial)) fail_trial(report_, step.fault);
   report_.has.clear();
   task_ = {};
-  task_suffix_ = "-" + std::to_string(report_.interruptions);
+  ++report_.repeats;
 }
 
 void Session::notice_gap(const Input& in) {
@@ -452,7 +457,7 @@ void Session::bear_witness(const Input& in) {
 RolloutTask Session::choose_task(const Input& in) const {
   if (is_trying(report_.phase) && in.now < heard_at_) return {.version = report_.tried};
   if (is_trying(report_.phase))
-    return {.id = report_.trial + task_suffix_, .version = report_.tried, .is_trial = !report_.is_new};
+    return {.id = id_of_trial_task(report_), .version = report_.tried, .is_trial = !report_.is_new};
   RolloutTask task = fallback_task(in);
   // Otherwise all members would apply a version again, at the same moment, when it has become the good one.
   const StepRollout& step = in.step;

@@ -89,7 +89,6 @@ class Session {
   std::string holder_;
   Report report_;
   RolloutTask task_;
-  std::string task_suffix_;     // makes the id of a trial's task a new one
   Time goes_back_at_ = kNever;  // the program, if this node is paused and answers no step until then
   std::string next_;            // see RolloutTask::next
   Time deadline_ = kNever;

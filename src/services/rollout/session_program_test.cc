@@ -69,6 +69,28 @@ TEST_F(RolloutProgramInSoak, applies_the_version_again_if_it_does_not_say_whethe
   }
 }
 
+TEST_F(RolloutProgramInSoak, never_gets_the_id_that_it_has_done_in_place_of_a_new_one) {
+  go_back_without_agent();
+  run(2);
+  facts.present.orders.attempt = 1;  // the count of interruptions begins again
+  run(5);
+  go_back_without_agent();
+  session.reset();
+  run(40);
+  EXPECT_EQ(own().phase, Phase::passed);
+  EXPECT_EQ(version, "new");
+}
+
+TEST_F(RolloutProgramInSoak, the_failure_of_a_repeated_task_counts_after_a_restart_of_the_agent) {
+  go_back_without_agent();
+  run(1);
+  step.has_gone_back = false;
+  step.fault = "it does not start";
+  session.reset();
+  run(2);
+  EXPECT_EQ(own().phase, Phase::failed);
+}
+
 TEST_F(RolloutProgramInSoak, takes_a_version_again_that_has_become_good_while_its_agent_was_away) {
   run(40);
   go_back_without_agent();
