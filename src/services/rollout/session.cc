@@ -180,7 +180,9 @@ void Session::move(const Input& in, Event event) {
 RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts, const Verdicts& verdicts) {
   const Input in{now, step, facts, verdicts};
   notice_gap(in);
+  const std::string had = report_.has;
   take_result(step);
+  if (report_.has != had) has_since_ = now;
   limit_task_time(in);
   const bool had_fallback = !report_.fallback.empty();
   report_.is_isolated = !facts.knows_fleet;
@@ -493,7 +495,8 @@ void Session::write_note(const Input& in) {
   report_.note = is_done(step) ? step.fault : "";
   const bool has_gone_back =
       !is_trying(report_.phase) && !report_.tried.empty() && !report_.has.empty() && report_.has != report_.tried;
-  if (has_gone_back && !step.unhealthy.empty()) report_.note = kStillUnhealthy;
+  const bool was_checked_since = step.health_age <= in.now - has_since_;
+  if (has_gone_back && was_checked_since && !step.unhealthy.empty()) report_.note = kStillUnhealthy;
   if (report_.phase == Phase::soaking) report_.note = step.unhealthy;
   if (is_held_up) report_.note = step.not_ready;
   if (in.facts.lacks_room) report_.note = "its agent has no room for all keys (kv.bytes_max)";

@@ -96,6 +96,7 @@ class Session {
   Time task_given_at_{};                    // the first time
   bool has_done_a_task_ = false;            // the process that took the last step
   Time since_{};                            // of the phase
+  Time has_since_{};                        // the version in Report::has
   Time heard_at_{};                         // without a turn, a version is applied no earlier
   bool has_crashed_after_passing_ = false;  // and it is not yet known whether that counts
   bool has_read_store_ = false;

@@ -91,6 +91,19 @@ TEST_F(RolloutProgramInSoak, the_failure_of_a_repeated_task_counts_after_a_resta
   EXPECT_EQ(own().phase, Phase::failed);
 }
 
+TEST_F(RolloutProgramInSoak, is_not_called_unhealthy_by_a_check_from_before_it_has_gone_back) {
+  step.unhealthy = "web is critical";
+  run(1);
+  facts.present.halt = End{.failure = "a has failed", .version = "new"};
+  facts.present.orders.attempt = 1;
+  step.health_age = 5s;
+  run(3);
+  EXPECT_EQ(own().has, "old");
+  EXPECT_EQ(own().note, "");
+  run(5);
+  EXPECT_EQ(own().note, "it has gone back, but its service is not healthy");
+}
+
 TEST_F(RolloutProgramInSoak, takes_a_version_again_that_has_become_good_while_its_agent_was_away) {
   run(40);
   go_back_without_agent();
