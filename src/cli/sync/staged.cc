@@ -296,11 +296,14 @@ int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& 
   bool has_begun = false;
   for (std::string told;;) {
     if (agent::inherits_orphans()) agent::reap_orphans();
-    const auto task =
-        ask_for_task(*client, follower.next_step(), options, sync.supervisor(), !has_run_before && !has_begun);
+    const StepRollout step = follower.next_step();
+    const Time asked_at = clock.now().steady;
+    const auto task = ask_for_task(*client, step, options, sync.supervisor(), !has_run_before && !has_begun);
     if (!task) {
-      follower.on_no_answer(clock.now().steady, task.error().code == Errc::refused ? Follower::Silence::refused
-                                                                                   : Follower::Silence::agent_away);
+      using Silence = Follower::Silence;
+      const Time now = clock.now().steady;
+      follower.on_no_answer(now, task.error().code == Errc::refused ? Silence::refused : Silence::agent_away,
+                            now - asked_at);
       const bool is_passing = task.error().code == Errc::unreachable || task.error().code == Errc::timed_out;
       if (!is_passing && !has_begun) return report(terminal, source.command, task.error());
     }

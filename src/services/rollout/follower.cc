@@ -201,8 +201,8 @@ void Follower::leave_trial() {
 }
 
 // Without its agent, nobody watches the version here, and the version may be what has ended the agent.
-void Follower::on_no_answer(Time now, Silence why) {
-  silent_since_ = std::min(silent_since_, now);
+void Follower::on_no_answer(Time now, Silence why, Duration waited) {
+  silent_since_ = std::min(silent_since_, now - waited);
   if (on_trial_.empty()) return;
   Report report = decode<Report>(step_.memory);
   if (task_.id.empty()) {

@@ -66,7 +66,8 @@ class Follower {
   // True: it has done the task, so the next step should follow at once. Errors: those of Machine::apply.
   Result<bool> on_task(Time now, const RolloutTask& task);
   enum class Silence : std::uint8_t { agent_away, refused };
-  void on_no_answer(Time now, Silence why = Silence::agent_away);
+  // `waited`: for how long this step has waited in vain, as it does if the agent hangs.
+  void on_no_answer(Time now, Silence why = Silence::agent_away, Duration waited = {});
 
   // The process was told to end. Returns its last step, which needs no answer. finish() follows.
   StepRollout last_step();

@@ -102,6 +102,14 @@ TEST_F(RolloutSession, a_check_from_before_the_end_of_the_task_neither_passes_no
   EXPECT_EQ(run(1), "old");
 }
 
+TEST_F(RolloutSession, the_wait_for_an_agent_that_hangs_counts_as_time_without_it) {
+  EXPECT_EQ(run(5), "new");
+  sync->on_no_answer(now += 5s, Follower::Silence::agent_away, 5s);
+  EXPECT_EQ(machine.present, "new");
+  sync->on_no_answer(now += 5s, Follower::Silence::agent_away, 5s);
+  EXPECT_EQ(machine.present, "old");
+}
+
 TEST_F(RolloutSession, a_good_version_is_applied_once) {
   run(40);
   finish("bcdef");
