@@ -139,10 +139,12 @@ def test_a_shutdown_that_no_watcher_hears_is_handed_over(fleet):
     assert seen(first) == "1232"
 
 
-def test_a_leave_that_nobody_confirms_says_how_to_continue_the_rollout(fleet):
+@pytest.mark.parametrize("is_running", [True, False])
+def test_a_leave_that_nobody_confirms_says_how_to_continue_the_rollout(fleet, is_running):
     first, second = fleet.in_order(2, soak="5s", stages="1")
     second.end(signal.SIGTERM)
-    run(first, "kv put web/conf 3")
+    if is_running:
+        run(first, "kv put web/conf 3")
     first.ask("leave", check=False)
     wait_until("it warns", lambda: f"`hearsay rollout skip web/ {first.name}`" in first.log_text())
 

@@ -35,6 +35,13 @@ bool is_last_running(const Context& context) {
   });
 }
 
+// Such a member may return with this one on its saved list.
+bool is_any_member_expected_back(const table::MemberTable& members) {
+  return std::ranges::any_of(members.order(), [&](MemberId id) {
+    return !members.is_self(id) && !seems_running(members, id) && !table::is_leaving_or_left(members.row(id));
+  });
+}
+
 }  // namespace
 
 void Rollouts::on_command(Context& context, CommandId id, const HandOverRollouts& command) {
@@ -63,10 +70,12 @@ std::optional<Error> Rollouts::error_of_unheard_leave(const Context& context) {
     Tracker& tracker = trackers_.at(report_key(prefix));
     tracker.refresh(context);
     const Facts& facts = tracker.facts();
-    if (facts.present.version.empty() || facts.is_present_good() || facts.present.halt) continue;
+    const bool is_running = !facts.present.version.empty() && !facts.is_present_good() && !facts.present.halt;
+    if (!is_running && !is_any_member_expected_back(context.members)) continue;
     return Error{Errc::unreachable,
-                 "no member that keeps running has confirmed that this one leaves during the rollout of " + prefix,
-                 "if the rollout waits for it later, run `hearsay rollout skip " + prefix + " " + self +
+                 std::string("no member that keeps running has confirmed that this one leaves ") +
+                     (is_running ? "during the rollout of " : "the rollouts of ") + prefix,
+                 "if a rollout waits for it later, run `hearsay rollout skip " + prefix + " " + self +
                      "`, and the same for those that have left just before it"};
   }
   return std::nullopt;
