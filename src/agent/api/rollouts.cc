@@ -6,6 +6,7 @@
 #include "api/bytes.h"
 #include "api/text.h"
 #include "hearsay/rollouts.h"
+#include "services/rollout/records.h"
 
 namespace hearsay::agent {
 namespace {
@@ -63,6 +64,16 @@ void control_rollout(Cluster& cluster, const api::RolloutOrder& order, const Rep
       }));
 }
 
+// Released programs may send such steps, so they are not refused.
+std::string warning_about(const api::RolloutStep& step, const RolloutTask& task) {
+  using services::rollout::Report;
+  if (!step.memory.empty() && services::rollout::decode<Report>(step.memory).prefix != step.prefix)
+    return "`memory` is ignored, because it is not that of an answer for this prefix";
+  if (task.is_trial && step.done == task.version) return "`done` must be the `id` of the task, and not its version";
+  if (step.done.empty() && !step.fault.empty()) return "`fault` is ignored, because `done` does not name its task";
+  return "";
+}
+
 void step_rollout(Cluster& cluster, const api::RolloutStep& given, const ReplyWith<api::RolloutTask>& reply) {
   StepRollout step{.prefix = given.prefix,
                    .stages = given.stages,
@@ -83,9 +94,9 @@ void step_rollout(Cluster& cluster, const api::RolloutStep& given, const ReplyWi
                    .is_heartbeat = given.heartbeat,
                    .has_gone_back = given.gone_back};
   if (given.task_max_ms != 0) step.task_max = std::chrono::milliseconds(given.task_max_ms);
-  cluster.ask(std::move(step), reply.with([](const RolloutTask& task) {
+  cluster.ask(std::move(step), reply.with([given](const RolloutTask& task) {
     return api::RolloutTask{task.id,   task.version, task.is_trial,    task.memory,
-                            task.next, task.good,    task.is_own_copy, task.fallback};
+                            task.next, task.good,    task.is_own_copy, task.fallback, warning_about(given, task)};
   }));
 }
 

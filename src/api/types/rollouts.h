@@ -71,7 +71,7 @@ HEARSAY_STRUCT(RolloutStep, "How this member is. Send it twice a second.",
   (bool, excluded, "The changes of that version are only for other members.", kOmitEmpty),
   (bool, unchanged, "The last task had nothing to change.", kOmitEmpty),
   (bool, keeps_fallback, "The program keeps a copy of the answer's `fallback`. Without one, a late member cannot go back.", kOmitEmpty),
-  (bool, heartbeat, "Only says that the program still works on its task. The next step must then come within 10 s. Ignore the answer.", kOmitEmpty),
+  (bool, heartbeat, "Only says that the program still works on its task. Send it with the same `holder`, and without `done` and `fault`. The next step must then come within 10 s. Ignore the answer.", kOmitEmpty),
   (Optional<bool>, gone_back, "Whether the program has returned to `fallback` since the last answer, because its steps failed. If this is missing after such a gap, the trial's task comes again with a new `id`.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutTask, "What this member should have.",
@@ -82,7 +82,8 @@ HEARSAY_STRUCT(RolloutTask, "What this member should have.",
   (Text, next, "The version that this member will try next.", kOmitEmpty),
   (Text, good, "The last version that has passed all stages.", kOmitEmpty),
   (bool, own_copy, "Only with `keeps_fallback`: go back to your own copy of `version`, which the cluster has no more.", kOmitEmpty),
-  (Text, fallback, "Whenever this is the version that you have, make it your own copy, before you act.", kOmitEmpty));
+  (Text, fallback, "Whenever this is the version that you have, make it your own copy, before you act.", kOmitEmpty),
+  (Text, warning, "A mistake in the step, because of which a part of it was ignored.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutVersion, "Selects the present or the last good version.",
   (Text, prefix, "The prefix.", kSubject),

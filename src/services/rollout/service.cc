@@ -31,6 +31,11 @@ Report as_published(const component::Context& context, Report report) {
   return report;
 }
 
+Error error_of_other_holder(const std::string& prefix, const std::string& holder) {
+  return {Errc::wrong_state, "this member takes part in " + prefix + " already, as " + base::in_quotes(holder),
+          "stop that, and wait 10 s; if it has died during a task, start it again under the same name"};
+}
+
 // A participant whose agent restarts has no report for a moment, but it keeps its row.
 std::vector<std::string> members_not_taking_part(const component::Context& context, const Facts& facts,
                                                  const Rollout& rollout) {
@@ -76,10 +81,11 @@ void Rollouts::publish(Context& context, const Report& report) {
 
 void Rollouts::on_command(Context& context, CommandId id, const StepRollout& step) {
   if (auto error = fault_of(step)) return refuse(context, id, *std::move(error));
+  const auto running = sessions_.find(step.prefix);
+  if (running != sessions_.end() && !running->second.report().is_stopped && running->second.holder() != step.holder)
+    return refuse(context, id, error_of_other_holder(step.prefix, running->second.holder()));
   if (step.is_heartbeat) {
-    const auto found = sessions_.find(step.prefix);
-    if (found != sessions_.end() && found->second.holder() == step.holder)
-      found->second.on_heartbeat(context.now.steady);
+    if (running != sessions_.end()) running->second.on_heartbeat(context.now.steady);
     return done<StepRollout>(context, id, RolloutTask{});
   }
   const std::string records = Ledger(*registry_, step.prefix).key("");
@@ -96,11 +102,6 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
   const std::string& self = context.config.name;
   const auto [place, is_new] = sessions_.try_emplace(step.prefix, self, step);
   Session& session = place->second;
-  if (!is_new && !session.report().is_stopped && session.holder() != step.holder)
-    return refuse(context, id,
-                  {Errc::wrong_state,
-                   "this member takes part in " + step.prefix + " already, as " + base::in_quotes(session.holder()),
-                   "stop that, and wait 10 s; if it has died during a task, start it again under the same name"});
   if (is_new || (session.report().is_stopped && !step.is_stopping)) session.on_start(context.now.wall);
   if (is_new) tracker->on_report(context, self, session.report());
   tracker->refresh(context);
