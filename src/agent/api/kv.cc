@@ -1,6 +1,5 @@
 // /v1/kv: the shared configuration, by key and by prefix, and whether all members have it.
 #include <algorithm>
-#include <deque>
 
 #include "agent/api/all.h"
 #include "agent/api/json_list.h"
@@ -8,6 +7,7 @@
 #include "agent/api/kv_stream.h"
 #include "agent/api/kv_views.h"
 #include "agent/api/kv_writer.h"
+#include "agent/api/limited_queries.h"
 #include "agent/api/preconditions.h"
 #include "agent/api/views.h"
 #include "agent/api/waiting.h"
@@ -20,8 +20,6 @@ namespace hearsay::agent {
 namespace {
 
 constexpr api::Count kListedMax = 10'000;
-// At most this many questions of /v1/kv-status at a time: a quarter of a node's queries.
-constexpr std::size_t kAskedMax = 16;
 
 // Fills the page with other keys, if `hides` leaves some out.
 std::vector<KvEntry> read_kv_list(Cluster& cluster, ListKv list, bool hides) {
@@ -93,20 +91,14 @@ void write_kv(const KvWriter& writer, const api::KvWrite& request, const ReplyWi
   apply_kv_changes(writer, std::move(changes), request, reply);
 }
 
-struct KvQuestions {
-  explicit KvQuestions(Cluster& the_cluster) : cluster(the_cluster) {}
-  Cluster& cluster;
-  std::deque<std::function<void()>> latest;  // each ends its question; nothing happens if that was answered
-};
-
 // Which members have this version of a key. Without a key, whether all have the same entries.
-void get_kv_status(KvQuestions& questions, const api::KvStatusQuery& request,
+void get_kv_status(LimitedQueries& questions, const api::KvStatusQuery& request,
                    const ReplyWith<api::KvStatus>& reply) {
   const Duration timeout = request.timeout.value_or(std::chrono::seconds(2));
   const auto entry = request.key ? questions.cluster.read(ReadKv{*request.key}) : std::nullopt;
   if (request.key && !entry) return reply.fail(no_key(*request.key));
   questions.cluster.info([&questions, reply, timeout, entry](const NodeInfo& info, const SocketCounters&, Now) {
-    auto& [cluster, latest] = questions;
+    Cluster& cluster = questions.cluster;
     api::KvStatus out{.failed = info.members[static_cast<std::size_t>(Status::failed)]};
     if (entry) {
       const api::KvEntry view = entry_view(*entry, false);
@@ -117,22 +109,17 @@ void get_kv_status(KvQuestions& questions, const api::KvStatusQuery& request,
     for (const NodeState& state : cluster.read(ReadStates{{std::string(state_keys::kKvRefused)}})) {
       for (const StateItem& item : state.items) out.refused.push_back({state.member, item.value});
     }
-    if (latest.size() >= kAskedMax) {  // everybody may ask, so the oldest question ends
-      latest.front()();
-      latest.pop_front();
-    }
     const auto on_end = [reply, out](const Result<QueryEnd>& end) mutable {
       out.holders = wait_view(end, "it");
       reply.send(out);
     };
-    latest.push_back(entry ? cluster.ask(FindKvHolders{entry->version, {}, timeout}, on_end, nullptr)
-                           : cluster.ask(CompareKv{{}, timeout}, on_end, nullptr));
-    reply->on_gone(latest.back());
+    entry ? questions.ask(FindKvHolders{entry->version, {}, timeout}, reply, on_end, nullptr)
+          : questions.ask(CompareKv{{}, timeout}, reply, on_end, nullptr);
   });
 }
 
 // Without a key, the answer has only figures. `kv sync` needs them, whichever keys it may read.
-Needs needs_of_kv_status(KvQuestions&, const api::KvStatusQuery& request) {
+Needs needs_of_kv_status(LimitedQueries&, const api::KvStatusQuery& request) {
   return {request.key ? need_for(Mode::read, Resource::kv, *request.key) : need_for_some(Mode::read, Resource::kv)};
 }
 
@@ -159,7 +146,7 @@ void add_kv_routes(Router& router, Cluster& cluster) {
   router.serve(api::kGetKv, &get_kv, router.own<KvPolls>(cluster));
   router.serve(api::kPutKv, &put_kv, writer);
   router.serve(api::kDeleteKv, &delete_kv, writer);
-  router.serve(api::kGetKvStatus, &get_kv_status, router.own<KvQuestions>(cluster), &needs_of_kv_status);
+  router.serve(api::kGetKvStatus, &get_kv_status, router.own<LimitedQueries>(cluster), &needs_of_kv_status);
   router.serve(api::kRepairKv, &repair_kv, cluster);
 }
 
