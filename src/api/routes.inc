@@ -173,6 +173,8 @@ ROUTE(ListRollouts, "GET", "/v1/rollouts", read, rollout, RolloutQuery, RolloutL
       "Show how far each rollout is, and its history.", .needs_copy = true)
 ROUTE(ControlRollout, "POST", "/v1/rollouts/orders", write, kv, RolloutOrder, KvStamp,
       "Resume or abort a rollout, or skip a member.")
+ROUTE(FindRolloutHolders, "GET", "/v1/rollouts/holders", read, rollout, RolloutPrefix, RolloutHolders,
+      "Ask the members whether they have the latest write or order of a prefix.", .needs_copy = true)
 ROUTE(StepRollout, "POST", "/v1/rollouts/steps", write, rollout, RolloutStep, RolloutTask,
       "Take part in a rollout, and ask what to apply.")
 // It shows values, which those who may only see the status must not get.

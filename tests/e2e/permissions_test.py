@@ -31,7 +31,7 @@ HTTP = {
                 'PATCH state {"delete":["health:a"]}', 'PATCH state {"delete":["_a"]}'],
     "write event:a": ['POST events {"name":"a"}'],
     "read event:*": ["GET events"],
-    "read rollout:a*": ["GET rollouts?prefix=a"],
+    "read rollout:a*": ["GET rollouts?prefix=a", "GET rollouts/holders?prefix=a"],
     "write rollout:a": ['POST rollouts/steps {"prefix":"a","stages":"1","soak_ms":0}', "GET rollouts/values?prefix=a&version=1"],
     "write kv:a*": ['POST rollouts/orders {"prefix":"a","action":"abort"}'],
     "write file:a///last": ["DELETE kv/_rollouts/_files/a///last"],

@@ -136,6 +136,19 @@ def test_a_member_that_dies_halts_it_and_one_that_was_down_is_skipped(fleet):
     wait_until("the first catches up", lambda: has(first) == "4")
 
 
+@pytest.mark.parametrize("fleet", ["network_cluster"], indirect=True)
+@pytest.mark.parametrize("line", ["rollout abort web", "kv put web/conf 2 --wait applied --timeout 3s", "kv delete web/new --wait applied --timeout 3s"])
+def test_going_back_does_not_succeed_on_an_agent_that_has_just_been_cut_off(fleet, line):
+    servers = fleet.in_order(3)
+    deployer = fleet.add()
+    wait_until("it sees them", lambda: len(names_up(deployer)) == 3)
+    assert "done: 3 members" in run(deployer, "kv put web/conf 2 --wait applied")
+    fleet.cluster.part(servers, [deployer])
+    # No report has changed, so only a question to the members shows the cut.
+    run(deployer, "kv put web/new 3" if "delete" in line else "kv put web/conf 3")
+    assert "confirmed" in run(deployer, line, 1)
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("fleet", ["network_cluster"], indirect=True)
 def test_a_rack_that_is_cut_off_reports_no_success_and_the_halt_outlasts_the_partition(fleet):

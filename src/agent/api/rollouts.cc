@@ -1,15 +1,20 @@
 // /v1/rollouts: versions that members apply in stages.
 #include <algorithm>
+#include <memory>
 
 #include "agent/api/all.h"
+#include "agent/api/limited_queries.h"
 #include "agent/api/views.h"
 #include "api/bytes.h"
 #include "api/text.h"
 #include "hearsay/rollouts.h"
 #include "services/rollout/records.h"
+#include "services/rollout_keys.h"
 
 namespace hearsay::agent {
 namespace {
+
+constexpr Duration kHoldersWait = std::chrono::seconds(2);
 
 api::Rollout rollout_view(const Rollout& rollout) {
   const auto member = [](const Rollout::Member& row) {
@@ -64,6 +69,44 @@ void control_rollout(Cluster& cluster, const api::RolloutOrder& order, const Rep
       }));
 }
 
+// Of the values and the records. Only the history has deletions.
+KvVersion latest_write(Cluster& cluster, const std::string& prefix) {
+  KvVersion latest;
+  for (const std::string& folder : {prefix, services::rollout::records_folder_of(prefix)}) {
+    ListKv list{.prefix = folder, .values = false};
+    for (auto page = cluster.read(list); !page.empty(); page = cluster.read(list)) {
+      for (const KvEntry& entry : page) latest = std::max(latest, entry.version);
+      list.after = page.back().key;
+    }
+  }
+  ListKvHistory later{.since = latest.written(), .prefix = prefix};
+  for (bool has_more = true; has_more;) {
+    const KvPasts pasts = cluster.read(later);
+    for (const KvPasts::Past& past : pasts.keys) {
+      for (const KvUpdate& change : past.values) latest = std::max(latest, change.version);
+    }
+    has_more = pasts.after.has_value();
+    later.after = pasts.after.value_or("");
+  }
+  return latest;
+}
+
+void find_rollout_holders(LimitedQueries& queries, const api::RolloutPrefix& wanted,
+                          const ReplyWith<api::RolloutHolders>& reply) {
+  if (const auto error = fault_of(StepRollout{wanted.prefix, "1"})) return reply.fail(*error);
+  const KvVersion latest = latest_write(queries.cluster, wanted.prefix);
+  if (latest == KvVersion{})
+    return reply.fail({Errc::not_found, "there is nothing under " + in_quotes(wanted.prefix),
+                       "`hearsay rollout status` lists the prefixes"});
+  const auto holders = std::make_shared<api::RolloutHolders>();
+  const auto on_end = reply.with([holders](const QueryEnd&) {
+    std::ranges::sort(holders->members);
+    return *holders;
+  });
+  queries.ask(FindKvHolders{.version = latest, .timeout = kHoldersWait}, reply, on_end,
+              [holders](const QueryReply& answer) { holders->members.push_back(answer.from); });
+}
+
 // Released programs may send such steps, so they are not refused.
 std::string warning_about(const api::RolloutStep& step, const RolloutTask& task) {
   using services::rollout::Report;
@@ -95,8 +138,9 @@ void step_rollout(Cluster& cluster, const api::RolloutStep& given, const ReplyWi
                    .has_gone_back = given.gone_back};
   if (given.task_max_ms != 0) step.task_max = std::chrono::milliseconds(given.task_max_ms);
   cluster.ask(std::move(step), reply.with([given](const RolloutTask& task) {
-    return api::RolloutTask{task.id,   task.version, task.is_trial,    task.memory,
-                            task.next, task.good,    task.is_own_copy, task.fallback, warning_about(given, task)};
+    return api::RolloutTask{task.id,          task.version,  task.is_trial,
+                            task.memory,      task.next,     task.good,
+                            task.is_own_copy, task.fallback, warning_about(given, task)};
   }));
 }
 
@@ -121,6 +165,7 @@ void get_rollout_values(Cluster& cluster, const api::RolloutVersion& wanted,
 void add_rollout_routes(Router& router, Cluster& cluster) {
   router.serve(api::kListRollouts, &list_rollouts, cluster);
   router.serve(api::kControlRollout, &control_rollout, cluster);
+  router.serve(api::kFindRolloutHolders, &find_rollout_holders, router.own<LimitedQueries>(cluster));
   router.serve(api::kStepRollout, &step_rollout, cluster);
   router.serve(api::kGetRolloutValues, &get_rollout_values, cluster);
 }

@@ -53,6 +53,12 @@ HEARSAY_STRUCT(RolloutOrder, "An operator's order for the present version.",
   (Text, action, "`resume`, `resume_all` (all members in one stage), `abort` or `skip`."),
   (Text, member, "With `skip`: the member.", kOmitEmpty));
 
+HEARSAY_STRUCT(RolloutPrefix, "Selects one rollout.",
+  (Text, prefix, "The prefix.", kSubjectPrefix));
+
+HEARSAY_STRUCT(RolloutHolders, "Who has the latest write or order. An agent that has just been cut off still shows the old reports of the others.",
+  (List<Text>, members, "Those that have confirmed it within 2 s, including this one."));
+
 HEARSAY_STRUCT(RolloutStep, "How this member is. Send it twice a second.",
   (Text, prefix, "The prefix.", kSubject),
   (Text, stages, "Such as `1,10%,50%`."),

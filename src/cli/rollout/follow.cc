@@ -8,6 +8,7 @@
 #include "base/duration_text.h"
 #include "base/listed.h"
 #include "cli/client/incomplete.h"
+#include "cli/rollout/holders.h"
 #include "cli/rollout/progress.h"
 #include "cli/rollout/summary.h"
 #include "console/interrupts.h"
@@ -53,7 +54,8 @@ class FollowedRollout {
                        ""});
     if (is_taken_back(last_)) return await_going_back();
     running_at_ = seen_at_;
-    await_success();
+    has_seen_stages_ = has_seen_stages_ || last_.now.version != last_.good;
+    await_success(client);
   }
 
   void give_up(Errc code, const std::string& why) {
@@ -137,7 +139,7 @@ class FollowedRollout {
     end(Error{Errc::wrong_state, "the rollout of " + prefix_ + " is " + last_.now.state, ""});
   }
 
-  void await_success() {
+  void await_success(const ApiClient& client) {
     for (const api::RolloutMember& member : last_.members) {
       if (is_in_state(member, Rollout::MemberState::failed) && last_.now.stages == 0 &&
           seen_at_ - began_ > kOldFailuresMax)
@@ -162,6 +164,12 @@ class FollowedRollout {
       return tell("only " + counted(have, "member is", "members are") + " known to have it, and it needs " +
                       std::to_string(last_.needed),
                   rollout_remarks(last_));
+    // Their reports of these values may be from before another version, which they are applying now.
+    if (!has_seen_stages_) {
+      if (const RolloutHolders holders = ask_rollout_holders(client, last_); !holders.are_enough)
+        return tell("these have not confirmed the write, so this agent may be cut off: " +
+                    base::listed(holders.missing));
+    }
     print_(rollout_result(last_) + rollout_remarks(last_));
     end(std::nullopt);
   }
@@ -173,6 +181,7 @@ class FollowedRollout {
   api::Rollout last_;
   RolloutProgress told_;
   bool has_ended_ = false;
+  bool has_seen_stages_ = false;
   Answer answer_ = Answer::state;
   std::optional<Error> error_;
   Clock::time_point began_ = Clock::now();

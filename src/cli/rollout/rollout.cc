@@ -1,9 +1,11 @@
 // `hearsay rollout`: shows and controls the versions that members apply in stages.
 #include <CLI/CLI.hpp>
 
+#include "base/listed.h"
 #include "cli/command.h"
 #include "cli/kv/copy.h"
 #include "cli/rollout/follow.h"
+#include "cli/rollout/holders.h"
 #include "cli/rollout/summary.h"
 #include "cli/snapshot/rollouts.h"
 #include "hearsay/files.h"
@@ -66,7 +68,7 @@ Cell rollout_state(const std::string& state) {
                                                                       : Cell{printable(state)};
 }
 
-int print_rollout(const api::Rollout& rollout, Terminal& terminal) {
+void print_rollout(const api::Rollout& rollout, Terminal& terminal) {
   Table members({"Stage", "Member", "State", "Has", "Note"});
   for (const api::RolloutMember& member : rollout.members) {
     const std::string has = member.version.empty()                               ? "-"
@@ -87,14 +89,28 @@ int print_rollout(const api::Rollout& rollout, Terminal& terminal) {
   terminal.out(printable(rollout.now.prefix + "  version " + or_dash(rollout.now.version)) + "\n" +
                printable(rollout.line) + "\n" + rollout_remarks(rollout) + "\n" + members.render(terminal));
   if (!rollout.history.empty()) terminal.out("\n" + history.render(terminal));
-  return kDone;
 }
 
 bool is_up(const api::RolloutMember& member) { return !is_in_state(member, Rollout::MemberState::down); }
 
-bool are_most_members_down(const api::Rollout& rollout) {
-  return !std::ranges::all_of(rollout.members, is_up) &&
-         std::cmp_less(std::ranges::count_if(rollout.members, is_up), rollout.needed);
+// Returns the exit status. `skip` and `resume` are meant for clusters that miss members, so they only warn. But an
+// abort that arrives after the last stage takes nothing back.
+int confirm_order(const std::string& verb, const ApiClient& client, const api::Rollout& rollout,
+                  Terminal& terminal) {
+  constexpr int kTries = 3;  // for lost packets, and for slow disks
+  RolloutHolders holders;
+  for (int tries = 0; tries < kTries && !holders.are_enough; ++tries)
+    holders = ask_rollout_holders(client, rollout);
+  if (holders.are_enough) return kDone;
+  const std::string cause =
+      "fewer than half of the members have confirmed this order; missing are " + base::listed(holders.missing);
+  if (verb != "abort") {
+    terminal.err("warning: " + printable(cause) + ", which get it only when they are back\n");
+    return kDone;
+  }
+  return report(terminal, "rollout abort",
+                {Errc::unreachable, cause,
+                 "if this agent is cut off, they may finish the rollout, so repeat the command on one of them"});
 }
 
 // Gives the order, unless the verb is "status", and shows what follows.
@@ -111,21 +127,23 @@ int run_rollout(const std::string& verb, const ApiClient& client, const RolloutO
     return report(terminal, command,
                   {Errc::wrong_state, rollout->now.reason,
                    "or deploy a whole version, and then delete the key " + restoring_mark(prefix).key});
+  int status = kDone;
   if (verb != "status") {
     const auto given =
         client.call(api::kControlRollout, {prefix, options.all ? "resume_all" : verb, options.member});
     if (!given) return report(terminal, command, given.error());
     if (auto after = find_rollout(client, prefix)) rollout = std::move(after);
-    if (are_most_members_down(*rollout))
-      terminal.err(
-          "warning: this agent reaches fewer than half of the members; the others get this order only when they "
-          "are back\n");
+    status = confirm_order(verb, client, *rollout, terminal);
   }
   if (options.wait) return wait->follow(client, command, options.json, terminal);
-  if (options.json) return print_json(terminal, api::to_json(api::RolloutList{{*rollout}}));
-  if (verb == "status") return print_rollout(*rollout, terminal);
-  terminal.out(printable(rollout->line) + "\n" + rollout_remarks(*rollout));
-  return kDone;
+  if (options.json) {
+    print_json(terminal, api::to_json(api::RolloutList{{*rollout}}));
+  } else if (verb == "status") {
+    print_rollout(*rollout, terminal);
+  } else if (status == kDone) {
+    terminal.out(printable(rollout->line) + "\n" + rollout_remarks(*rollout));
+  }
+  return status;
 }
 
 // "5", or "3 of 5 up".

@@ -145,6 +145,8 @@ std::string rollout_remarks(const api::Rollout& rollout) {
         had_stages(rollout)
             ? "the version had passed its stages, so those that have it keep it, and late members wait\n"
             : "it is the first version, so members keep it if they have passed with it, or had no other files\n";
+  if (is_in_state(rollout, Rollout::State::aborted) && is_after_stages(rollout))
+    text += "the abort has reached them too late; to go back, write the earlier values\n";
   if (rollout.cause == name_of(Rollout::Cause::too_few_members) && !members_awaited(rollout).empty())
     text +=
         "skip only members that are gone: if this agent is the one that is cut off, the others continue by "

@@ -39,7 +39,7 @@ std::string note_of(const Facts& facts, const Participant& member) {
   if (!member.is_known() && !member.end) return "it has no sync, is down, or was removed or revoked";
   const bool has_failed = member.phase_in(run.trial()) == Phase::failed;
   const std::string failure = has_failed ? "; before: " + report.note : "";
-  if (member.has_departed()) return "it has left or shut down" + failure;
+  if (member.has_departed()) return kDepartedNote + failure;
   if (report.is_stopped) return "its sync does not run" + failure;
   if (!has_failed && member.phase_in(facts.good.trial()) == Phase::failed)
     return "it has failed with the last good version: " + report.note;
