@@ -15,6 +15,10 @@ namespace hearsay::services::rollout {
 void take_place(const Context& context, Facts& facts, FormerParticipants& former, const std::string& name,
                 const Report& report);
 
+// The members that this node knows only from the present plan, and whose places the machines have taken that came
+// after its first edition. They may be trying that version, so this concerns only the next one.
+std::set<std::string> replaced_in_plan(const Facts& facts);
+
 // To a node that has just started, all members look new. So it follows the peer that has answered its census.
 // `listed`: whom that peer counts. `is_complete`: any other member has stopped counting there.
 void adopt_replacements(const Context& context, Facts& facts, FormerParticipants& former,

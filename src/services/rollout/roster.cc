@@ -206,6 +206,7 @@ void Roster::update_awaited(const Facts& facts) {
   awaited_ = run.plan->absent;
   awaited_.insert(run.plan->order.begin(), run.plan->order.end());
   for (const std::string& name : run.orders.skipped) awaited_.erase(name);
+  for (const std::string& name : replaced_in_plan(facts)) awaited_.erase(name);
 }
 
 void Roster::update_former(const Context& context, Facts& facts) {

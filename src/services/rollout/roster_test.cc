@@ -40,6 +40,18 @@ TEST_F(RolloutRoster, a_farewell_counts_only_with_a_report_of_the_run_that_the_p
   EXPECT_EQ(facts.member("n2").presence, Presence::departed);
 }
 
+TEST_F(RolloutRoster, a_new_machine_replaces_one_member_of_a_blocked_plan_in_the_next_version) {
+  facts.present.plan = Plan{.version = "new", .stages = "1", .order = {"a", "b", "n2"}};
+  facts.present.plan->added = {"n2"};
+  add(2);
+  report("n2", 1);
+  EXPECT_TRUE(facts.members.contains("a")) << "it may be trying this version";
+  facts.present = {"next", "3"};
+  roster.refresh(context(), facts);
+  EXPECT_FALSE(facts.members.contains("a"));
+  EXPECT_TRUE(facts.members.contains("b"));
+}
+
 TEST_F(RolloutRoster, a_leave_that_others_have_declared_is_no_orderly_end) {
   for (std::uint8_t last = 2; last <= 4; ++last) add(last);
   for (const char* name : {"n2", "n3", "n4"}) report(name, 1);
