@@ -1031,6 +1031,9 @@ export interface Rollout {
   needed?: number;
   restored_in_part?: boolean;
 }
+export interface RolloutHolders {
+  members: string[];
+}
 export interface RolloutList {
   rollouts: Rollout[];
 }
@@ -1090,6 +1093,7 @@ export interface RolloutTask {
   good?: string;
   own_copy?: boolean;
   fallback?: string;
+  warning?: string;
 }
 export interface RolloutValues {
   values: Record<string, KvValue>;
