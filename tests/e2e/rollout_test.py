@@ -149,6 +149,16 @@ def test_going_back_does_not_succeed_on_an_agent_that_has_just_been_cut_off(flee
     assert "confirmed" in run(deployer, line, 1)
 
 
+@pytest.mark.parametrize("fleet", ["network_cluster"], indirect=True)
+def test_of_two_halves_only_that_of_the_writer_can_abort(fleet):
+    writer, other = fleet.in_order(2, then="while grep -q 3 $HEARSAY_DIR/conf; do sleep 0.1; done")
+    run(writer, "kv put web/conf 3 --wait 2")
+    wait_until("both know the plan", lambda: rollout(writer)["stage"] and rollout(other)["stage"])
+    fleet.cluster.part([writer], [other])
+    assert f"missing are {writer.name}" in run(other, "rollout abort web", 1)
+    run(writer, "rollout abort web")
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("fleet", ["network_cluster"], indirect=True)
 def test_a_rack_that_is_cut_off_reports_no_success_and_the_halt_outlasts_the_partition(fleet):

@@ -69,16 +69,18 @@ void control_rollout(Cluster& cluster, const api::RolloutOrder& order, const Rep
       }));
 }
 
-// Of the values and the records. Only the history has deletions.
-KvVersion latest_write(Cluster& cluster, const std::string& prefix) {
+KvVersion latest_value(Cluster& cluster, const std::string& prefix) {
   KvVersion latest;
-  for (const std::string& folder : {prefix, services::rollout::records_folder_of(prefix)}) {
-    ListKv list{.prefix = folder, .values = false};
-    for (auto page = cluster.read(list); !page.empty(); page = cluster.read(list)) {
-      for (const KvEntry& entry : page) latest = std::max(latest, entry.version);
-      list.after = page.back().key;
-    }
+  ListKv list{.prefix = prefix, .values = false};
+  for (auto page = cluster.read(list); !page.empty(); page = cluster.read(list)) {
+    for (const KvEntry& entry : page) latest = std::max(latest, entry.version);
+    list.after = page.back().key;
   }
+  return latest;
+}
+
+// `latest`, or a deletion after it. Only the history has those.
+KvVersion latest_with_deletions(Cluster& cluster, const std::string& prefix, KvVersion latest) {
   ListKvHistory later{.since = latest.written(), .prefix = prefix};
   for (bool has_more = true; has_more;) {
     const KvPasts pasts = cluster.read(later);
@@ -94,11 +96,14 @@ KvVersion latest_write(Cluster& cluster, const std::string& prefix) {
 void find_rollout_holders(LimitedQueries& queries, const api::RolloutPrefix& wanted,
                           const ReplyWith<api::RolloutHolders>& reply) {
   if (const auto error = fault_of(StepRollout{wanted.prefix, "1"})) return reply.fail(*error);
-  const KvVersion latest = latest_write(queries.cluster, wanted.prefix);
+  const KvVersion value = latest_value(queries.cluster, wanted.prefix);
+  const KvVersion record = latest_value(queries.cluster, services::rollout::records_folder_of(wanted.prefix));
+  const KvVersion latest = latest_with_deletions(queries.cluster, wanted.prefix, std::max(value, record));
   if (latest == KvVersion{})
     return reply.fail({Errc::not_found, "there is nothing under " + in_quotes(wanted.prefix),
                        "`hearsay rollout status` lists the prefixes"});
   const auto holders = std::make_shared<api::RolloutHolders>();
+  holders->writer = value.writer;
   const auto on_end = reply.with([holders](const QueryEnd&) {
     std::ranges::sort(holders->members);
     return *holders;

@@ -57,7 +57,8 @@ HEARSAY_STRUCT(RolloutPrefix, "Selects one rollout.",
   (Text, prefix, "The prefix.", kSubjectPrefix));
 
 HEARSAY_STRUCT(RolloutHolders, "Who has the latest write or order. An agent that has just been cut off still shows the old reports of the others.",
-  (List<Text>, members, "Those that have confirmed it within 2 s, including this one."));
+  (List<Text>, members, "Those that have confirmed it within 2 s, including this one."),
+  (Text, writer, "The member that wrote the latest value. Of two halves of a fleet, only its half continues."));
 
 HEARSAY_STRUCT(RolloutStep, "How this member is. Send it twice a second.",
   (Text, prefix, "The prefix.", kSubject),

@@ -166,9 +166,11 @@ class FollowedRollout {
                   rollout_remarks(last_));
     // Their reports of these values may be from before another version, which they are applying now.
     if (!has_seen_stages_) {
-      if (const RolloutHolders holders = ask_rollout_holders(client, last_); !holders.are_enough)
+      const RolloutHolders holders = ask_rollout_holders(client, last_);
+      if (!holders.confirm_status())
         return tell("these have not confirmed the write, so this agent may be cut off: " +
                     base::listed(holders.missing));
+      if (!holders.were_asked && wait_.is_still_written) print_(kNotAskedWarning);
     }
     print_(rollout_result(last_) + rollout_remarks(last_));
     end(std::nullopt);

@@ -99,11 +99,12 @@ int confirm_order(const std::string& verb, const ApiClient& client, const api::R
                   Terminal& terminal) {
   constexpr int kTries = 3;  // for lost packets, and for slow disks
   RolloutHolders holders;
-  for (int tries = 0; tries < kTries && !holders.are_enough; ++tries)
+  for (int tries = 0; tries < kTries && !holders.can_stop_rollout(); ++tries)
     holders = ask_rollout_holders(client, rollout);
-  if (holders.are_enough) return kDone;
+  if (!holders.were_asked) terminal.err(kNotAskedWarning);
+  if (holders.can_stop_rollout()) return kDone;
   const std::string cause =
-      "fewer than half of the members have confirmed this order; missing are " + base::listed(holders.missing);
+      "too few members have confirmed this order; missing are " + base::listed(holders.missing);
   if (verb != "abort") {
     terminal.err("warning: " + printable(cause) + ", which get it only when they are back\n");
     return kDone;
