@@ -30,6 +30,7 @@ def test_a_mistake_in_a_step_is_refused_or_warned_of(fleet):
     run(one, "kv put web/conf 2")
     trial = wait_until("its turn has come", lambda: (task := step())["trial"] and task)
     assert "not its version" in send(memory=state["memory"], done=trial["version"])["warning"]
+    assert "`fault` is ignored" in send(**state, fault="no room")["warning"]
     assert "`memory` is ignored" in send(memory="junk", done=state["done"])["warning"]
     assert "`fault` is ignored" in send(memory=state["memory"], fault="no room")["warning"]
     assert "takes part in web/ already" in json.dumps(send(heartbeat=True, holder="other"))

@@ -115,10 +115,14 @@ void find_rollout_holders(LimitedQueries& queries, const api::RolloutPrefix& wan
 // Released programs may send such steps, so they are not refused.
 std::string warning_about(const api::RolloutStep& step, const RolloutTask& task) {
   using services::rollout::Report;
-  if (!step.memory.empty() && services::rollout::decode<Report>(step.memory).prefix != step.prefix)
+  const auto saved = services::rollout::decode<Report>(step.memory);
+  if (!step.memory.empty() && saved.prefix != step.prefix)
     return "`memory` is ignored, because it is not that of an answer for this prefix";
   if (task.is_trial && step.done == task.version) return "`done` must be the `id` of the task, and not its version";
-  if (step.done.empty() && !step.fault.empty()) return "`fault` is ignored, because `done` does not name its task";
+  // The fault of the task before is still in the step whose answer begins a trial.
+  const bool knows_trial = task.is_trial && saved.phase == services::rollout::Phase::applying;
+  if (!step.fault.empty() && (step.done.empty() || (knows_trial && step.done != task.id)))
+    return "`fault` is ignored, because `done` does not name the present task";
   return "";
 }
 
