@@ -68,6 +68,9 @@ class FollowedRollout {
                        why + "; the rollout of " + prefix_ + " is " + last_.now.state +
                            ", and not back yet are: " + listed(members_not_back(last_)),
                        ""});
+    if (is_in_state(last_, Rollout::State::done) && !told_.line.empty() && !has_seen_stages_)
+      return end(
+          Error{code, why + "; " + told_.line, "`hearsay rollout status " + prefix_ + "` shows the members"});
     const bool is_blocked = is_in_state(last_, Rollout::State::blocked);
     end(Error{code, why + ", and the rollout of " + prefix_ + (is_blocked ? " is " + last_.line : " continues"),
               last_.now.version == last_.good ? "`hearsay rollout status " + prefix_ + "` shows it"
