@@ -33,6 +33,7 @@ class FollowedRollout {
       : wait_(wait), prefix_(std::move(prefix)), print_(std::move(print)) {}
 
   bool has_ended() const { return has_ended_; }
+  bool is_unconfirmed() const { return is_unconfirmed_; }
   const std::optional<Error>& error() const { return error_; }
   const api::Rollout& last() const { return last_; }
 
@@ -173,7 +174,7 @@ class FollowedRollout {
       if (!holders.confirm_status())
         return tell("these have not confirmed the write, so this agent may be cut off: " +
                     base::listed(holders.missing));
-      if (!holders.were_asked && wait_.is_still_written) print_(kNotAskedWarning);
+      is_unconfirmed_ = !holders.were_asked;
     }
     print_(rollout_result(last_) + rollout_remarks(last_));
     end(std::nullopt);
@@ -187,6 +188,7 @@ class FollowedRollout {
   RolloutProgress told_;
   bool has_ended_ = false;
   bool has_seen_stages_ = false;
+  bool is_unconfirmed_ = false;
   Answer answer_ = Answer::state;
   std::optional<Error> error_;
   Clock::time_point began_ = Clock::now();
@@ -289,6 +291,8 @@ int RolloutWait::follow(const ApiClient& client, std::string_view command, bool 
       if (!rollout.has_ended() && is_late) rollout.give_up(Errc::timed_out, "the time is over");
     }
   }
+  if (is_still_written && std::ranges::any_of(rollouts, &FollowedRollout::is_unconfirmed))
+    terminal.err(kNotAskedWarning);
   if (json) print_json(terminal, json_of_followed(rollouts));
   int status = kDone;
   for (const FollowedRollout& rollout : rollouts) {
