@@ -1033,6 +1033,7 @@ export interface Rollout {
 }
 export interface RolloutHolders {
   members: string[];
+  writer: string;
 }
 export interface RolloutList {
   rollouts: Rollout[];
