@@ -16,6 +16,9 @@ constexpr std::uint64_t kLostShownMs = 3'600'000;
 // A thief could block a name with an epoch that nobody can exceed. So a higher one ends with its author's
 // permission.
 constexpr std::uint64_t kEpochKeptMax = kEpochMax / 2;
+// This many ended names with a later epoch than the first are kept, however many names are led. Members that do not
+// know of each other's names yet can together lead more than kLeadersMax.
+constexpr std::ptrdiff_t kLaterEpochsKept = kLeaderNamesKept - kLeadersMax;
 
 // Never 0, which stands for none.
 std::uint64_t wall_ms_of(const component::Context& context) {
@@ -203,9 +206,12 @@ void Leaders::lapse(Context& context) {
 bool Leaders::make_room(std::uint64_t epoch, std::uint64_t ended_ms) {
   if (known_.size() < kLeaderNamesKept) return true;
   const auto worth = [](const Line& line) { return worth_of_keeping(line.second.epoch, line.second.ended_ms); };
+  const auto guards_epoch = [](const Line& line) { return line.second.ended_ms != 0 && line.second.epoch > 1; };
+  const bool keeps_all_epochs = std::ranges::count_if(known_, guards_epoch) <= kLaterEpochsKept;
   auto oldest = known_.end();
   for (auto line = known_.begin(); line != known_.end(); ++line) {
     if (line->second.ended_ms == 0 || own_.contains(line->first)) continue;
+    if (keeps_all_epochs && guards_epoch(*line)) continue;
     if (oldest == known_.end() || worth(*line) < worth(*oldest)) oldest = line;
   }
   if (oldest == known_.end()) return ended_ms == 0 && known_.size() < wire::LeaderNews::kLeadsMax;

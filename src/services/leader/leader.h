@@ -10,8 +10,8 @@
 // exchange all entries on a stream. Until a name has had a leader, nothing is sent.
 //
 // Beyond kLeaderNamesKept names, those are forgotten that have been without a leader for the longest time, and
-// first those that had only one epoch. Nodes exchange these times and keep the later one, so that all forget the
-// same names.
+// first those that had only one epoch. Of the others, the last 128 are never forgotten. Nodes exchange these times
+// and keep the later one, so that all forget the same names.
 //
 // Within an epoch, the reporting member may change. If it fails, or its time is over, another member with the same
 // report (`own_`) takes its place. After a restart, a member may receive an entry that its previous run sent, and
@@ -102,7 +102,7 @@ class Leaders final : public Service {
   void take(Context& context, const wire::Lead& news, bool rumor, std::uint64_t ended_ms = 0);
   bool admit_name(Context& context, const wire::Lead& news, bool rumor, std::uint64_t ended_ms);
   void store_and_spread(Context& context, Line& line, const wire::Lead& news, bool others_may_lack_it);
-  // Makes room for a new name. False: it would be the first to be forgotten, or all others have leaders.
+  // Makes room for a new name. False: it would be the first to be forgotten, or no other may be.
   bool make_room(std::uint64_t epoch, std::uint64_t ended_ms);
   // False: the cluster has identities, and the entry is not signed by a member that may lead this name, or could.
   bool is_permitted(Context& context, const Origin& origin, wire::Lead news) const;

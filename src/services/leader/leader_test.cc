@@ -231,6 +231,29 @@ TEST_F(LeadersTest, names_with_one_epoch_do_not_displace_the_epoch_of_a_repeated
   EXPECT_NE(error(), "");
 }
 
+TEST_F(LeadersTest, a_burst_of_led_names_does_not_displace_the_epoch_of_a_repeated_election) {
+  hear(lead(2, "b:1", "n3"));
+  fails("n3");
+  for (std::size_t i = 0; i < wire::LeaderNews::kLeadsMax; ++i) {
+    const std::string name = "job" + std::to_string(i);
+    wire::Lead claim = lead(1, "a:1", "n2");
+    claim.name = name;
+    hear(claim);
+  }
+  EXPECT_EQ(who(), "b:1 2 gone");
+  hear(lead(1, "a:1", "n2"));
+  EXPECT_EQ(who(), "b:1 2 gone");
+}
+
+TEST_F(LeadersTest, repeated_elections_that_have_ended_make_room_for_new_names) {
+  for (std::size_t i = 0; i < 1000; ++i) {
+    ask(TakeLead{"job" + std::to_string(i), 2, "a:1", seconds(1)});
+    ASSERT_EQ(error(), "") << i;
+    pass(seconds(2));
+  }
+  EXPECT_EQ(leaders.read(ReadLeaders{}, steady).size(), kLeaderNamesKept);
+}
+
 TEST_F(LeadersTest, a_rumor_of_an_ended_name_displaces_no_other) {
   for (std::size_t i = 0; i < kLeaderNamesKept; ++i) {
     ask(TakeLead{"job" + std::to_string(i), 1, "a:1", seconds(1)});
