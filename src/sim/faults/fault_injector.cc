@@ -14,6 +14,8 @@ namespace {
 // What a host reserves on disk in advance; see the agent's data directory.
 constexpr std::uint32_t kIncarnationBlock = 16;
 constexpr Duration kJoinInterval = std::chrono::seconds(5);  // until a node whose join failed tries again
+// After the last fault. Until then, members have several tries to find each other by themselves.
+constexpr Duration kSeedReplacedAfter = std::chrono::minutes(2);
 constexpr Duration kSaveDelay = std::chrono::seconds(1);     // from a change to the file that contains it
 constexpr Duration kGoodbye = std::chrono::milliseconds(1);  // from the goodbye to the end
 constexpr std::uint64_t kStateKeys = 6;                      // few, so that they are deleted and written again
@@ -289,6 +291,7 @@ void FaultInjector::run_until(Duration until) {
     save(place);
     agents_ ? stop(place) : crash(place, {});
   }
+  if (clock() >= plan_.duration + kSeedReplacedAfter && !std::exchange(has_replaced_seed_, true)) replace_seed();
   for (auto again = join_again_.begin(); again != join_again_.end();) {
     if (again->second > clock()) {
       ++again;
@@ -297,6 +300,20 @@ void FaultInjector::run_until(Duration until) {
     const Place place = again->first;
     again = join_again_.erase(again);
     if (runs(place)) join_anybody(place);
+  }
+}
+
+// The others forget an ephemeral member that is away, so only its `join` leads it back. The manual asks for
+// machines that stay, or for a name. If the first node is gone for good, that name comes to stand for another one.
+void FaultInjector::replace_seed() {
+  if (!agents_ || cluster_.is_up(0)) return;
+  for (Place place = 1; place < actors_.size(); ++place) {
+    const auto has_contact = [&] {
+      return std::ranges::any_of(contacts(place), [&](Place to) { return runs(to); });
+    };
+    if (!runs(place) || !agents_->config(place).ephemeral || has_contact()) continue;
+    say(place, "finds another machine under the name of its seed");
+    join_anybody(place);
   }
 }
 

@@ -119,6 +119,7 @@ class FaultInjector {
   std::vector<Place> pick_share(double share, base::Rng& rng) const;
   std::optional<Place> anybody_but(Place place) const;
   void join_anybody(Place place);
+  void replace_seed();
   void cut_one_way(Place from, Place to, bool blocked);
   void cut_link(Place left, Place right, bool blocked);
   void cut(const Fault& fault, bool blocked);
@@ -135,6 +136,7 @@ class FaultInjector {
   std::uint64_t commands_ = 0;
   bool begun_ = false;
   bool healed_ = false;
+  bool has_replaced_seed_ = false;
   std::map<std::uint64_t, std::string> writes_;  // first keys of writes, by command
   std::map<std::uint64_t, Place> joins_;         // requested since the clock's zero, by command
   std::map<Place, Duration> join_again_;         // when

@@ -77,6 +77,8 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {85436, "only an ephemeral member that was down had the plan, and the others made a second one"},
       {87694, "an unchanged member opened a stage for excluded ones that lacked the version before"},
       {96217, "the last stage died unheard, and new machines took its places"},
+      {17645, "the seed had left for good, and two ephemeral members had forgotten each other"},
+      {24871, "the same, after each had rolled out its own version"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
@@ -295,6 +297,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {2101172, "an ephemeral member behind a cut stopped counting, because another node had forgotten it first"},
       {2507257, "the status had no row for a saved member that might have tried the version"},
       {2514123, "the same for ephemeral members that all had forgotten"},
+      {2714010, "a burst of led names displaced an ended epoch, and the one before it came back"},
+      {2714829, "the seed had left for good, and nothing led an ephemeral member back to the cluster"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)
