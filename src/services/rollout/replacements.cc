@@ -44,23 +44,26 @@ void take_place(const Context& context, Facts& facts, FormerParticipants& former
   }
 }
 
-std::set<std::string> replaced_in_plan(const Facts& facts) {
+std::set<std::string> planned_and_not_replaced(const Facts& facts) {
   const Plan& plan = facts.present.plan.value();
   const auto is_new_machine = [&](const std::string& name) {
     return facts.member(name).is_known() && !facts.member(name).report.is_resumed();
   };
   const auto is_replaced = [](const auto& entry) { return entry.second.is_replaced; };
-  const auto places =
+  auto places =
       std::ranges::count_if(plan.added, is_new_machine) - std::ranges::count_if(facts.members, is_replaced);
   std::set<std::string> planned = plan.absent;
   planned.insert(plan.order.begin(), plan.order.end());
-  std::set<std::string> replaced;
-  for (const std::string& name : planned) {
-    const Participant& member = facts.member(name);
-    if (std::ssize(replaced) < places && !member.is_known() && !member.end && !plan.added.contains(name))
-      replaced.insert(name);
+  for (auto name = planned.begin(); name != planned.end() && places > 0;) {
+    const Participant& member = facts.member(*name);
+    if (member.is_known() || member.end || plan.added.contains(*name)) {
+      ++name;
+    } else {
+      name = planned.erase(name);
+      --places;
+    }
   }
-  return replaced;
+  return planned;
 }
 
 void adopt_replacements(const Context& context, Facts& facts, FormerParticipants& former,

@@ -15,9 +15,9 @@ namespace hearsay::services::rollout {
 void take_place(const Context& context, Facts& facts, FormerParticipants& former, const std::string& name,
                 const Report& report);
 
-// The members that this node knows only from the present plan, and whose places the machines have taken that came
-// after its first edition. They may be trying that version, so this concerns only the next one.
-std::set<std::string> replaced_in_plan(const Facts& facts);
+// The members of the present plan. Machines that came after its first edition take the places of those that this
+// node knows only from the plan. These may be trying that version, so this concerns only the next one.
+std::set<std::string> planned_and_not_replaced(const Facts& facts);
 
 // To a node that has just started, all members look new. So it follows the peer that has answered its census.
 // `listed`: whom that peer counts. `is_complete`: any other member has stopped counting there.

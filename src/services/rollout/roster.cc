@@ -203,10 +203,8 @@ void Roster::update_awaited(const Facts& facts) {
   const Run& run = facts.present;
   if (run.halt || facts.is_present_good()) return awaited_.clear();
   if (!run.plan) return;
-  awaited_ = run.plan->absent;
-  awaited_.insert(run.plan->order.begin(), run.plan->order.end());
+  awaited_ = planned_and_not_replaced(facts);
   for (const std::string& name : run.orders.skipped) awaited_.erase(name);
-  for (const std::string& name : replaced_in_plan(facts)) awaited_.erase(name);
 }
 
 void Roster::update_former(const Context& context, Facts& facts) {
