@@ -149,6 +149,9 @@ struct StepRollout {
   // have failed for 10 s, or its last one before an orderly end has. That is no failure. None: it may have, so
   // after such a gap it gets the trial's task again, with a new id.
   std::optional<bool> has_gone_back{};
+  // How long ago the oldest check began whose result is still open, for example because the service hangs. A soak
+  // does not end while one is open that began in it.
+  Duration health_pending{};
 };
 std::optional<Error> fault_of(const StepRollout& step);
 

@@ -15,7 +15,7 @@ import pytest
 from support import foreign
 from support.cluster import HEARSAY, wait_until
 from support.disks import fill, small_disk_for
-from support.fleet import FAILS_IF_BAD, has, names_up, rollout, run, seen
+from support.fleet import FAILS_IF_BAD, has, names_up, rollout, run, seen, write_files
 
 NGINX_CONF = """pid nginx.pid; master_process on; events {}
 http { access_log off; client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;
@@ -395,6 +395,24 @@ def test_a_check_that_began_before_the_command_ended_does_not_pass_a_version(fle
     assert "is being watched" in run(one, "kv put web/conf 2 --wait applied --timeout 10s", 1)
     run(one, "service report service:web passing")
     run(one, "rollout status web --wait")
+
+
+@pytest.mark.parametrize("broken, threshold", [("sleep 60", 1), ("exit 2", 12)], ids=["hangs", "is held back by a threshold"])
+def test_a_check_whose_failure_counts_only_after_the_soak_halts_the_first_stage(fleet, broken, threshold):
+    agents = []
+    for number in range(2):
+        home = fleet.cluster.directory / f"home{number}"
+        # The bad version works for its first two seconds.
+        script = f"if grep -q slow {home}/web/conf && [ -n \"$(find {home}/seen ! -newermt '2 seconds ago')\" ]; then {broken}; fi"
+        check = f'run = ["/bin/sh", "-c", {json.dumps(script)}], interval = "1s", timeout = "10s", failures_before_critical = {threshold}'
+        config = write_files(home, {"agent.toml": f'[[service]]\nname = "web"\ncheck = {{ {check} }}\n'}) / "agent.toml"
+        agents.append(fleet.add("--config", config, home=home))
+    run(agents[0], "kv put web/conf 1 --wait 2")
+    for one in agents:
+        fleet.sync(one, "--healthy", "web", soak="4s")
+    fleet.settle()
+    assert "halted in stage 1" in run(agents[0], "kv put web/conf slow --wait applied", 1)
+    assert sum("slow" in seen(one) for one in agents) == 1
 
 
 def test_a_daemon_that_the_command_starts_keeps_running_and_may_write(fleet):

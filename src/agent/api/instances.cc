@@ -24,8 +24,9 @@ api::LocalCheck check_view(const CheckStatus& check, std::size_t output_max) {
   out.flaps = check.flaps;
   if (check.checked) out.checked = api::time_text(*check.checked);
   out.counts = check.counts;
-  if (check.observed_at)
-    out.age_ms = (net::SystemClock().now().steady - *check.observed_at) / std::chrono::milliseconds(1);
+  const Time now = net::SystemClock().now().steady;
+  if (check.observed_at) out.age_ms = (now - *check.observed_at) / std::chrono::milliseconds(1);
+  if (check.pending_since) out.pending_ms = (now - *check.pending_since) / std::chrono::milliseconds(1);
   if (check.definition.kind == CheckDefinition::Kind::alias) out.alias_of = check.definition.target;
   return out;
 }

@@ -42,6 +42,7 @@ std::optional<Time> RunningCheck::observed_at() const {
 
 void RunningCheck::on_start(Time now) {
   started_at_ = now;
+  pending_since_ = pending_since_.value_or(now);
   is_running_ = true;
   const Duration interval = definition_.interval;
   const Duration earlier = std::chrono::duration_cast<Duration>(interval * (spread_ / 2));
@@ -83,8 +84,10 @@ bool RunningCheck::on_result(Health found, std::string_view output, Now now) {
   if (definition_.kind == CheckKind::ttl) next_ = later(now.steady, definition_.ttl);
   const Health health = judge(found);
   // While a threshold holds the health back, that still rests on earlier runs.
-  if ((health == Health::passing) == (found == Health::passing))
+  if ((health == Health::passing) == (found == Health::passing)) {
     observed_at_ = is_probe() ? started_at_ : now.steady;
+    pending_since_.reset();
+  }
   return change(health, now.steady) || is_first;
 }
 

@@ -29,6 +29,9 @@ class RunningCheck {
   std::optional<WallTime> checked() const { return checked_; }
   // When the last run began that found the present health; Time{}: none has. None: its health is always up to date.
   std::optional<Time> observed_at() const;
+  // When the first run began that may still change the health: it has not ended, or a threshold holds its result
+  // back.
+  std::optional<Time> pending_since() const { return pending_since_; }
   // kNever: it is not critical.
   Time critical_since() const { return critical_since_; }
   // Its health was observed, also if that was before a restart or a change of its definition.
@@ -68,6 +71,7 @@ class RunningCheck {
   std::optional<WallTime> checked_;
   Time started_at_{};  // the last run
   Time observed_at_{};
+  std::optional<Time> pending_since_;
   Time critical_since_;
   Time next_ = kNever;
   bool is_running_ = false;

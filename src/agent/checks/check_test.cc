@@ -145,5 +145,23 @@ TEST(CheckAge, a_health_rests_on_the_start_of_the_last_run_that_found_it) {
   EXPECT_EQ(run(30, Health::critical), at(30));
 }
 
+TEST(CheckAge, a_run_is_pending_until_its_result_counts_or_a_later_one_confirms_the_health) {
+  const auto at = [](int seconds) { return Time(std::chrono::seconds(seconds)); };
+  CheckDefinition definition;
+  definition.kind = CheckDefinition::Kind::tcp;
+  definition.failures_before_critical = 3;
+  RunningCheck check(definition, Health::passing, 0, at(1));
+  const auto run = [&](int start, Health found) {
+    check.on_start(at(start));
+    EXPECT_TRUE(check.pending_since());
+    check.on_result(found, "", {at(start + 5), {}});
+    return check.pending_since();
+  };
+  EXPECT_EQ(run(10, Health::passing), std::nullopt);
+  EXPECT_EQ(run(20, Health::critical), at(20));
+  EXPECT_EQ(run(30, Health::critical), at(20));
+  EXPECT_EQ(run(40, Health::passing), std::nullopt);
+}
+
 }  // namespace
 }  // namespace hearsay::agent

@@ -31,12 +31,13 @@ struct CheckStatus {
   CheckDefinition definition;
   std::string service;  // the id of its instance; empty: it belongs to the whole member
   Health health = Health::critical;
-  std::string output;                 // of the last run, at most 4 KiB
-  std::uint64_t flaps = 0;            // how often its health has changed
-  std::optional<WallTime> checked;    // the last run
-  std::string kind;                   // as in CheckResult: "http", "process", "maintenance", ...
-  bool counts = true;                 // false: a check of the machine that is only shown
-  std::optional<Time> observed_at{};  // see RunningCheck
+  std::string output;                   // of the last run, at most 4 KiB
+  std::uint64_t flaps = 0;              // how often its health has changed
+  std::optional<WallTime> checked;      // the last run
+  std::string kind;                     // as in CheckResult: "http", "process", "maintenance", ...
+  bool counts = true;                   // false: a check of the machine that is only shown
+  std::optional<Time> observed_at{};    // see RunningCheck
+  std::optional<Time> pending_since{};  // likewise
 };
 
 // What a registration does to the checks that its instance has already, and that it does not repeat.

@@ -131,7 +131,7 @@ std::vector<CheckStatus> ServiceEntry::statuses() const {
   for (const auto& [check_id, check] : checks) {
     const RunningCheck& state = check.state;
     all.push_back({state.definition(), id(), state.health(), state.output(), state.flaps(), state.checked(),
-                   name_of(state.definition().kind), true, state.observed_at()});
+                   name_of(state.definition().kind), true, state.observed_at(), state.pending_since()});
   }
   return all;
 }

@@ -10,6 +10,10 @@ namespace {
 
 constexpr std::size_t kCheckOutputShown = 200;
 
+Duration duration_of(std::optional<std::int64_t> ms) {
+  return std::chrono::milliseconds(std::clamp<std::int64_t>(ms.value_or(0), 0, UINT32_MAX));
+}
+
 // Adds the checks of an instance, and in place of an alias those that it follows. Maintenance does not count.
 void collect_checks(const api::LocalInstance& instance, const std::vector<api::LocalInstance>& instances,
                     std::set<std::string>& visited, std::vector<const api::LocalCheck*>& checks) {
@@ -38,10 +42,11 @@ ServicesHealth health_of_services(const std::vector<std::string>& services,
     }
     if (checks.empty()) return {.unhealthy = service + " is not registered with a check", .unchecked = service};
     for (const api::LocalCheck* check : checks) {
-      const Duration age =
-          std::chrono::milliseconds(std::clamp<std::int64_t>(check->age_ms.value_or(0), 0, UINT32_MAX));
+      const Duration age = duration_of(check->age_ms);
       if (check->health == "passing") {
-        if (health.unhealthy.empty()) health.age = std::max(health.age, age);
+        if (!health.unhealthy.empty()) continue;
+        health.age = std::max(health.age, age);
+        health.pending = std::max(health.pending, duration_of(check->pending_ms));
       } else if (health.unhealthy.empty() || age < health.age) {
         const std::string output = check->output.substr(0, std::min(check->output.find('\n'), kCheckOutputShown));
         health = {service + " is " + check->health + " (" + output + ")", age};

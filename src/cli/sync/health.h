@@ -14,6 +14,7 @@ struct ServicesHealth {
   // How long ago the latest failing check began, or else the oldest passing one.
   Duration age{};
   std::string unchecked{};  // a service that has no check
+  Duration pending{};       // while all pass: how long ago the oldest check began whose result is still open
 };
 ServicesHealth health_of_services(const std::vector<std::string>& services,
                                   const std::vector<api::LocalInstance>& instances);

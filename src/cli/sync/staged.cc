@@ -172,6 +172,7 @@ Result<RolloutTask> send_step(const ApiClient& client, const StepRollout& step, 
   full.unchanged = step.is_unchanged;
   full.keeps_fallback = step.keeps_fallback;
   full.gone_back = step.has_gone_back;
+  full.health_pending_ms = step.health_pending / kMs;
   auto task = client.call(api::kStepRollout, full, patience);
   // During an upgrade, the agent may still be of release 0.4, which refuses the further fields.
   if (!task && task.error().code == Errc::invalid_argument && !step.is_stopping)
@@ -195,6 +196,7 @@ Result<RolloutTask> ask_for_task(const ApiClient& client, StepRollout step, cons
       return fail(Errc::unreachable, "the machine is shutting down");
     step.unhealthy = health.unhealthy;
     step.health_age = health.age;
+    step.health_pending = health.pending;
   }
   return send_step(client, step, std::chrono::seconds(5));
 }

@@ -18,6 +18,8 @@ constexpr std::uint32_t kInterruptionsMax = 2;
 
 // Without the output of the check, which may change with every run, and would be gossiped each time.
 constexpr const char* kStillUnhealthy = "it has gone back, but its service is not healthy";
+constexpr const char* kAwaitsCheck =
+    "its soak has not begun, because no check has run since it applied the version";
 
 // Makes every transition between phases. False: the event means nothing in the present one.
 bool apply_event(Report& report, Event event) {
@@ -309,7 +311,8 @@ void Session::watch_health(const Input& in) {
     return fail_trial(
         report_, "after " + base::duration_text(took) + (is_as_before ? ", as before, " : ", ") + step.unhealthy);
   }
-  if (in.now - healthy_since_ >= step.soak) move(in, Event::soaked);
+  // A check of a service that hangs fails only at its timeout, which may be longer than the whole soak.
+  if (in.now - healthy_since_ - step.health_pending >= step.soak) move(in, Event::soaked);
 }
 
 Duration Session::recovery_time(const StepRollout& step) const {
@@ -484,6 +487,12 @@ RolloutTask Session::fallback_task(const Input& in) const {
   return take(report_.tried == good ? "" : good);
 }
 
+// For so long that an operator will ask why. A new member holds up nobody.
+bool Session::awaits_first_check(const Input& in) const {
+  return healthy_since_ == kNever && in.step.unhealthy.empty() && !report_.is_new &&
+         in.now - since_ >= kRecoveryMax;
+}
+
 void Session::write_note(const Input& in) {
   const StepRollout& step = in.step;
   const bool waits_for_turn = report_.phase == Phase::waiting && is_prepared_for(step, in.facts, next_);
@@ -497,7 +506,7 @@ void Session::write_note(const Input& in) {
       !is_trying(report_.phase) && !report_.tried.empty() && !report_.has.empty() && report_.has != report_.tried;
   const bool was_checked_since = step.health_age <= in.now - has_since_;
   if (has_gone_back && was_checked_since && !step.unhealthy.empty()) report_.note = kStillUnhealthy;
-  if (report_.phase == Phase::soaking) report_.note = step.unhealthy;
+  if (report_.phase == Phase::soaking) report_.note = awaits_first_check(in) ? kAwaitsCheck : step.unhealthy;
   if (is_held_up) report_.note = step.not_ready;
   if (in.facts.lacks_room) report_.note = "its agent has no room for all keys (kv.bytes_max)";
   report_.note = base::with_ellipsis(report_.note, kReasonBytesMax);

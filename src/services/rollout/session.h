@@ -83,6 +83,7 @@ class Session {
   void bear_witness(const Input& in);
   RolloutTask choose_task(const Input& in) const;
   RolloutTask fallback_task(const Input& in) const;
+  bool awaits_first_check(const Input& in) const;
   void write_note(const Input& in);
 
   std::string self_;

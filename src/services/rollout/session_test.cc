@@ -58,6 +58,7 @@ class RolloutSession : public RolloutFleet {
       StepRollout step = sync->next_step();
       step.unhealthy = unhealthy;
       step.health_age = now - std::min(now, checked_at);
+      step.health_pending = now - std::min(now, pending_since);
       if (!session) session = std::make_unique<Session>("a", step);
       const auto has_worked = sync->on_task(now, session->step(now, step, facts, judge(facts)));
       EXPECT_TRUE(has_worked || !machine.unavailable.empty());
@@ -77,6 +78,7 @@ class RolloutSession : public RolloutFleet {
   std::unique_ptr<Session> session;
   std::string unhealthy;
   Time checked_at = kNever;  // never: with each step
+  Time pending_since = kNever;
   Time now{};
 };
 
@@ -95,11 +97,22 @@ TEST_F(RolloutSession, a_fix_has_the_soak_time_to_make_a_member_healthy) {
 TEST_F(RolloutSession, a_check_from_before_the_end_of_the_task_neither_passes_nor_fails_it) {
   checked_at = now + 2s;
   run(60);
+  EXPECT_TRUE(own().note.starts_with("its soak has not begun"));
   unhealthy = "web is critical";
   run(60);
   EXPECT_EQ(own().phase, Phase::soaking);
   checked_at = now;
   EXPECT_EQ(run(1), "old");
+}
+
+TEST_F(RolloutSession, a_soak_does_not_end_before_the_checks_that_began_in_it) {
+  run(25);
+  pending_since = now;
+  run(60);
+  EXPECT_EQ(own().phase, Phase::soaking);
+  pending_since = now;  // that one has passed, and the next one runs
+  run(1);
+  EXPECT_EQ(own().phase, Phase::passed);
 }
 
 TEST_F(RolloutSession, the_wait_for_an_agent_that_hangs_counts_as_time_without_it) {

@@ -18,7 +18,8 @@ std::optional<Error> fault_of(const StepRollout& step) {
   if (step.soak < Duration{} || step.soak > std::chrono::hours(24 * 7))
     return wrong("the soak time is out of range", "use 0s to 7d");
   if (step.task_max <= Duration{}) return wrong("a task has no time", "allow some");
-  if (step.health_age < Duration{}) return wrong("the age of the health is negative", "give 0 or more");
+  if (step.health_age < Duration{} || step.health_pending < Duration{})
+    return wrong("the age of the health is negative", "give 0 or more");
   if (step.is_heartbeat && (!step.done.empty() || !step.fault.empty()))
     return wrong("a heartbeat cannot report the result of a task",
                  "send `done` and `fault` only in ordinary steps");

@@ -8,6 +8,7 @@ namespace hearsay::sim {
 namespace {
 
 constexpr Duration kHealthyAtFirst = std::chrono::seconds(1);  // with Flaw::turns_unhealthy
+constexpr Duration kCheckTimeout = 2 * kRolloutSoak;
 constexpr const char* kNoRoom = "no space left on device";
 
 }  // namespace
@@ -16,8 +17,14 @@ RolledVersion::Flaw RolledMachine::flaw() const {
   return directory.present.empty() ? RolledVersion::Flaw::none : versions_.at(directory.present).flaw_at(place_);
 }
 
-bool RolledMachine::is_healthy() const {
-  return flaw() == RolledVersion::Flaw::none || agents_.cluster().elapsed() - since_ < kHealthyAtFirst;
+void RolledMachine::add_health(StepRollout& step) const {
+  const Duration broken_for = agents_.cluster().elapsed() - since_ - kHealthyAtFirst;
+  if (flaw() == RolledVersion::Flaw::none || broken_for < Duration{}) return;
+  if (hangs_when_broken && flaw() == RolledVersion::Flaw::turns_unhealthy && broken_for < kCheckTimeout) {
+    step.health_pending = broken_for;
+  } else {
+    step.unhealthy = "it is broken";
+  }
 }
 
 void RolledMachine::run_boot_script() {

@@ -25,12 +25,14 @@ class RolledMachine final : public services::rollout::Machine {
     std::string memory{};
   };
   Directory directory;
-  bool is_running = false;  // its program
-  bool is_barred = false;   // its agent has refused its last step, for lack of the permission
+  bool is_running = false;         // its program
+  bool is_barred = false;          // its agent has refused its last step, for lack of the permission
+  bool hangs_when_broken = false;  // so its check fails only at the timeout
   std::optional<services::rollout::Follower> sync;
   Rollout status;  // that its agent has last shown
 
-  bool is_healthy() const;
+  // What the check of its service says.
+  void add_health(StepRollout& step) const;
   // What `--once --last-good` does in the directory of a sync.
   void run_boot_script();
 

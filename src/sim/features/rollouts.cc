@@ -40,6 +40,7 @@ class StagedVersions final : public Feature {
     }
     const auto [entry, is_new] = machines_.try_emplace(place, agents_, place, versions_, promises_);
     RolledMachine& machine = entry->second;
+    machine.hangs_when_broken = do_services_hang_;
     if (!has_sync(place)) return watch(place);
     if (is_new && may_have_own_files_ && rng_.chance(0.5)) machine.directory.present = kLocalVersion;
     if (agents_.plan().boot_scripts) machine.run_boot_script();
@@ -207,7 +208,7 @@ class StagedVersions final : public Feature {
     if (!is_set_up(place)) return agents_.later(place, kStepPause, [this, place] { step(place); });
     ask_for_status(place);
     StepRollout next = machine.sync->next_step();
-    if (!machine.is_healthy()) next.unhealthy = "it is broken";
+    machine.add_health(next);
     agents_.ask(place, next, [this, place, &machine](const CommandDone& done) {
       if (!machine.sync) return;
       const Time now = agents_.cluster().now(place).steady;
@@ -273,6 +274,7 @@ class StagedVersions final : public Feature {
       has_fault(agents_.plan(), Fault::What::rollout) || has_fault(agents_.plan(), Fault::What::deadly_rollout);
   base::Rng rng_ = base::Rng(agents_.plan().seed).fork("first syncs");
   const bool may_have_own_files_ = rng_.chance(0.25);
+  const bool do_services_hang_ = base::Rng(agents_.plan().seed).fork("hanging services").chance(0.2);
   std::map<std::string, RolledVersion> versions_;
   RolloutPromises promises_{agents_, versions_};
   std::map<Place, RolledMachine> machines_;

@@ -748,6 +748,7 @@ export interface LocalCheck {
   counts?: boolean;
   age_ms?: number;
   alias_of?: string;
+  pending_ms?: number;
 }
 export interface LocalInstance {
   id: string;
@@ -1084,6 +1085,7 @@ export interface RolloutStep {
   keeps_fallback?: boolean;
   heartbeat?: boolean;
   gone_back?: boolean;
+  health_pending_ms?: number;
 }
 export interface RolloutTask {
   id: string;
