@@ -55,15 +55,18 @@ class SavedRolloutReader {
     out_.has_good_keys = version_below(out_.good_keys, out_.prefix) == out_.good;
   }
 
-  // Only a failure of the latest attempt counts.
+  // Apart from an abort, only a failure of the latest attempt counts.
   std::optional<rollout::End> halt_of(const std::string& run) const {
     std::vector ends{record<rollout::End>("end/" + run)};
     for (const auto& [key, stored] : keys_below(store_, folder_ + "halt/" + run))
       ends.push_back(record<rollout::End>(key.substr(folder_.size())));
+    const auto orders = record<rollout::Orders>("orders/" + run);
+    for (const rollout::End& end : ends) {
+      if (end.is_abort_in_force(orders)) return end;
+    }
     const auto latest =
         std::ranges::max(ends, {}, [](const auto& end) { return std::pair(end.attempt, !end.failure.empty()); });
-    if (latest.failure.empty() || latest.attempt < record<rollout::Orders>("orders/" + run).attempt)
-      return std::nullopt;
+    if (latest.failure.empty() || latest.attempt < orders.attempt) return std::nullopt;
     return latest;
   }
 

@@ -45,6 +45,14 @@ std::string stored_orders(Orders orders) {
   return encode(std::move(orders));
 }
 
+// The skips that an order adds. None: it is another order.
+std::optional<Orders> new_skips(const Orders& before, const Orders& after) {
+  Orders added{.skipped = after.skipped, .left_out = after.left_out};
+  for (const std::string& name : before.skipped) added.skipped.erase(name);
+  for (const std::string& name : before.left_out) added.left_out.erase(name);
+  return added.skipped.empty() && added.left_out.empty() ? std::nullopt : std::optional(std::move(added));
+}
+
 // See Orders::departed.
 std::set<std::string> departed_for_old_members(const Facts& facts, const Run& run, const Plan& plan) {
   const bool has_old_member = std::ranges::any_of(facts.members, [](const auto& member) {
@@ -141,17 +149,25 @@ ReadRolloutVersion::Answer Ledger::last_good() const {
   return std::nullopt;
 }
 
+// Of two concurrent writes of the orders, one is lost. So each skip, halt and abort has a key of its own, too.
 void Ledger::read_run(Run& run) const {
   run.orders = record<Orders>("orders/" + run.id).value_or(Orders{});
   for (const std::string& name : run.orders.departed) run.orders.skipped.erase(name);
-  // Each halt has a key of its own, so that no concurrent write replaces it. Release 0.4 only has "end/".
+  for (const KvEntry& entry : read(ListKv{key("orders/" + run.id + ".")})) {
+    auto skip = decode<Orders>(entry.value);
+    run.orders.skipped.merge(skip.skipped);
+    run.orders.left_out.merge(skip.left_out);
+  }
+  // Release 0.4 only has "end/".
   std::vector<End> ends{record<End>("end/" + run.id).value_or(End{})};
   for (const KvEntry& entry : read(ListKv{key("halt/" + run.id + ".")})) ends.push_back(decode<End>(entry.value));
   // The orders may arrive later than the end of their attempt, or lose to a concurrent write.
   for (const End& end : ends) run.orders.attempt = std::max(run.orders.attempt, end.attempt);
   run.halt.reset();
   for (const End& end : ends) {
-    if (end.attempt == run.orders.attempt && !end.failure.empty()) run.halt = end;
+    const bool aborts = end.is_abort_in_force(run.orders);
+    if (aborts) run.orders.is_aborted = true;
+    if (aborts || (end.attempt == run.orders.attempt && !end.failure.empty())) run.halt = end;
   }
 }
 
@@ -253,10 +269,6 @@ KvChange Ledger::plan_change(const Run& run, Plan plan) const {
   return {key("plan/" + run.id), encode(std::move(plan))};
 }
 
-KvChange Ledger::halt_change(const Run& run, const End& halt) const {
-  return {key("halt/" + run.trial()), encode(halt)};
-}
-
 std::vector<KvChange> Ledger::delete_old_runs(const Facts& facts) const {
   std::vector<KvChange> changes;
   const auto all = plans();
@@ -299,7 +311,8 @@ std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, cons
       break;
     }
     case Verdict::Due::halt:
-      changes = {halt_change(run, verdict.failure), {key("end/" + run.id), encode(verdict.failure)}};
+      changes = {{key("halt/" + run.trial()), encode(verdict.failure)},
+                 {key("end/" + run.id), encode(verdict.failure)}};
       break;
     case Verdict::Due::good:
       changes = copy_present();
@@ -316,8 +329,17 @@ std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, cons
 WriteKv Ledger::write_for(const Run& before, const Run& after) const {
   std::vector<KvChange> changes{{key("orders/" + after.id), stored_orders(after.orders)}};
   if (after.plan && after.plan != before.plan) changes.push_back(plan_change(after, *after.plan));
-  // Every abort has its halt with it, because only such a write gets the reserve of a full disk.
-  if (after.halt && (!before.halt || after.orders.is_aborted)) changes.push_back(halt_change(after, *after.halt));
+  if (const auto skips = new_skips(before.orders, after.orders)) {
+    const std::string text = encode(*skips);
+    changes.push_back({key("orders/" + after.id + "." + id_of({text})), text});
+  }
+  // Also if it is repeated, because only a write with a halt gets the reserve of a full disk.
+  if (after.halt && after.orders.is_aborted) {
+    End abort = *after.halt;
+    abort.attempt = after.orders.attempt;
+    abort.is_abort = true;
+    changes.push_back({key("halt/" + after.trial() + "-abort"), encode(std::move(abort))});
+  }
   return {std::move(changes)};
 }
 

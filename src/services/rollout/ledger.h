@@ -63,7 +63,6 @@ class Ledger {
   bool was_written_since_orders(const Run& run) const;
   std::set<std::string> trials_of_other_runs(const Run& run, const KvVersion& written) const;
   std::optional<End> halt_of_other_run(const Run& run, const KvVersion& written) const;
-  KvChange halt_change(const Run& run, const End& halt) const;
   std::vector<KvChange> delete_old_runs(const Facts& facts) const;
   std::vector<KvChange> copy_present() const;
 

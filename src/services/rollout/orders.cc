@@ -10,8 +10,9 @@ namespace hearsay::services::rollout {
 namespace {
 
 // It has a new plan, of the members that are up now.
-Run next_attempt(Run run, Facts facts) {
+Run next_attempt(Run run, Facts facts, ControlRollout::Action by) {
   ++run.orders.attempt;
+  run.orders.attempts_by_skip = by == ControlRollout::Action::skip ? run.orders.attempts_by_skip + 1 : 0;
   run.orders.is_aborted = false;
   run.orders.departed.clear();
   run.halt.reset();
@@ -25,7 +26,6 @@ Result<Run> after_abort(Run run, const Facts& facts) {
     return fail(Errc::wrong_state, "this version of " + facts.prefix + " has passed all stages",
                 "to go back, write the earlier values");
   run.orders.is_aborted = true;
-  // The orders alone could lose to a concurrent order.
   if (!run.halt)
     run.halt = End{.attempt = run.orders.attempt, .failure = "an operator has stopped it", .version = run.version};
   // The history, and the deletion of old records, go by the plans.
@@ -46,7 +46,7 @@ Result<Run> after_skip(Run run, const Facts& facts, const std::string& member) {
   if (has_halted_it && !run.halt->is_by_silence) run.orders.left_out.insert(member);
   // A failure that was reported during the stages is about the version, so it takes a `resume`.
   const bool ends_halt = has_halted_it && (run.halt->is_by_silence || facts.is_present_good());
-  return ends_halt ? next_attempt(run, facts) : run;
+  return ends_halt ? next_attempt(run, facts, ControlRollout::Action::skip) : run;
 }
 
 Result<Run> after_resume(Run run, const Facts& facts, const Verdict& verdict, bool is_at_once) {
@@ -56,7 +56,7 @@ Result<Run> after_resume(Run run, const Facts& facts, const Verdict& verdict, bo
     return fail(Errc::wrong_state, "it is not halted (" + verdict.rollout.line() + ")",
                 "`hearsay rollout skip` continues without a member");
   run.orders.is_at_once = is_at_once;
-  return begins_again ? next_attempt(run, facts) : run;
+  return begins_again ? next_attempt(run, facts, ControlRollout::Action::resume) : run;
 }
 
 }  // namespace

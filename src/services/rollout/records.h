@@ -182,8 +182,10 @@ struct Orders {
   // No operator's word: these have ended in order during their turn. Release 0.4 takes that for a crash, so the
   // stored record also lists them as skipped.
   std::set<std::string> departed{};
+  std::uint32_t attempts_by_skip = 0;  // the last ones, which a skip has begun, and not a `resume`
   void each(auto field) {
     field("attempt", attempt);
+    field("by_skip", attempts_by_skip);
     field("aborted", is_aborted);
     field("all", is_at_once);
     field("skip", skipped);
@@ -201,6 +203,11 @@ struct End {
   std::string member{};        // that has halted it
   bool is_by_silence = false;  // that member went down, and has reported no failure
   bool is_partial = false;     // a restore has written only a part of the version
+  bool is_abort = false;
+  // Only a `resume` ends an abort. A skip may begin another attempt if its agent has not heard of the abort.
+  bool is_abort_in_force(const Orders& orders) const {
+    return is_abort && attempt + orders.attempts_by_skip >= orders.attempt;
+  }
   void each(auto field) {
     field("attempt", attempt);
     field("stage", stage);
@@ -209,6 +216,7 @@ struct End {
     field("member", member);
     field("silent", is_by_silence);
     field("partial", is_partial);
+    field("abort", is_abort);
   }
 };
 
