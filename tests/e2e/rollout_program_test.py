@@ -27,12 +27,15 @@ def test_a_mistake_in_a_step_is_refused_or_warned_of(fleet):
         return task
 
     wait_until("the first version is good", lambda: step().get("good"))
+    wait_until("its trial is over", lambda: "phase" not in step()["memory"])
+    assert "`gone_back` is true" in send(**state, gone_back=True)["warning"]
     run(one, "kv put web/conf 2")
     trial = wait_until("its turn has come", lambda: (task := step())["trial"] and task)
     assert "not its version" in send(memory=state["memory"], done=trial["version"])["warning"]
     assert "`fault` is ignored" in send(**state, fault="no room")["warning"]
     assert "`memory` is ignored" in send(memory="junk", done=state["done"])["warning"]
     assert "`fault` is ignored" in send(memory=state["memory"], fault="no room")["warning"]
+    assert "`stuck` is ignored" in send(**state, stuck=True)["warning"]
     assert "takes part in web/ already" in json.dumps(send(heartbeat=True, holder="other"))
     assert "a heartbeat cannot report" in json.dumps(send(heartbeat=True, done=trial["id"], fault="no room"))
     assert "error" not in send(heartbeat=True)

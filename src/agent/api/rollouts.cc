@@ -123,6 +123,9 @@ std::string warning_about(const api::RolloutStep& step, const RolloutTask& task)
   const bool knows_trial = task.is_trial && saved.phase == services::rollout::Phase::applying;
   if (!step.fault.empty() && (step.done.empty() || (knows_trial && step.done != task.id)))
     return "`fault` is ignored, because `done` does not name the present task";
+  if (step.stuck && step.not_ready.empty()) return "`stuck` is ignored without `not_ready`";
+  if (step.gone_back.value_or(false) && !saved.is_edited && !services::rollout::is_trying(saved.phase))
+    return "this member gets no turn while `gone_back` is true; send that only until a step is answered";
   return "";
 }
 
