@@ -115,11 +115,15 @@ std::string rollout_result(const api::Rollout& rollout) {
   const auto spared = members_with(rollout, [&](const auto& member) {
     return member.stage > rollout.now.stage && !member.tried && !is_left_out(member);
   });
-  return have + " the version before" +
-         (rollout.now.stage == 0 || rollout.now.stage == rollout.now.stages
-              ? ""
-              : "; " + std::to_string(spared.size()) + " of later stages did not get this one") +
-         "\n" + remark("not back yet", members_not_back(rollout));
+  const auto ahead =
+      members_with(rollout, [&](const auto& member) { return member.stage > rollout.now.stage && member.tried; });
+  const bool has_later_stages = rollout.now.stage != 0 && rollout.now.stage != rollout.now.stages;
+  const std::string later = has_later_stages && !spared.empty()
+                                ? "; " + std::to_string(spared.size()) + " of later stages did not get this one"
+                                : "";
+  return have + " the version before" + later + "\n" +
+         (has_later_stages ? remark("these of later stages had got it before it was stopped", ahead) : "") +
+         remark("not back yet", members_not_back(rollout));
 }
 
 std::string rollout_remarks(const api::Rollout& rollout) {
