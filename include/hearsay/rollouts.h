@@ -69,9 +69,10 @@ struct Rollout {
     std::string version{};    // that it has; empty: not known
     std::string note{};
     MemberState status = MemberState::waiting;
-    bool has_tried = false;    // it has begun to apply the present version
-    bool is_on_trial = false;  // it would go back from its version if it lost its agent
-    bool is_excluded = false;  // the changes of the present version are only for other members
+    bool has_tried = false;     // it has begun to apply the present version
+    bool is_on_trial = false;   // it would go back from its version if it lost its agent
+    bool is_excluded = false;   // the changes of the present version are only for other members
+    bool has_departed = false;  // it has left or shut down, so nobody waits for it
   };
   struct Past {
     std::string version;

@@ -19,6 +19,16 @@ def test_a_new_machine_that_leaves_in_its_soak_says_so_in_its_report(fleet):
     assert rollout(first)["state"] == "done"
 
 
+def test_an_abort_does_not_wait_for_members_that_have_shut_down(fleet):
+    first, *others = fleet.in_order(3, then="while grep -q 3 $HEARSAY_DIR/conf; do sleep 0.1; done")
+    run(first, "kv put web/conf 3 --wait 3")
+    wait_until("there is a plan", lambda: rollout(first)["stage"])
+    for one in others:
+        one.end(signal.SIGTERM)
+    wait_until("it knows", lambda: {row["name"] for row in rollout(first)["members"] if row.get("departed")} == {one.name for one in others})
+    assert "confirmed" not in run(first, "rollout abort web")
+
+
 def test_a_command_does_not_wait_for_members_that_have_all_left(fleet):
     (worker,) = fleet.in_order(1)
     deployer = fleet.add()

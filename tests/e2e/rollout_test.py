@@ -146,7 +146,9 @@ def test_going_back_does_not_succeed_on_an_agent_that_has_just_been_cut_off(flee
     fleet.cluster.part(servers, [deployer])
     # No report has changed, so only a question to the members shows the cut.
     run(deployer, "kv put web/new 3" if "delete" in line else "kv put web/conf 3")
-    assert "confirmed" in run(deployer, line, 1)
+    said = run(deployer, line, 1)
+    assert "too few members have confirmed" in said and all(one.name in said for one in servers)
+    assert "web/ continues" not in said, "the timeout must say what the command has waited for"
 
 
 @pytest.mark.parametrize("fleet", ["network_cluster"], indirect=True)
@@ -157,6 +159,46 @@ def test_of_two_halves_only_that_of_the_writer_can_abort(fleet):
     fleet.cluster.part([writer], [other])
     assert f"missing are {writer.name}" in run(other, "rollout abort web", 1)
     run(writer, "rollout abort web")
+
+
+@pytest.mark.parametrize("fleet", ["network_cluster"], indirect=True)
+def test_a_write_on_the_half_without_the_writer_does_not_give_it_the_last_word(fleet):
+    writer, other = fleet.in_order(2, then="while grep -q 3 $HEARSAY_DIR/conf; do sleep 0.1; done")
+    run(writer, "kv put web/conf 3 --wait 2")
+    wait_until("both know the plan", lambda: rollout(writer)["stage"] and rollout(other)["stage"])
+    fleet.cluster.part([writer], [other])
+    run(other, "kv put web/conf 3")
+    assert f"missing are {writer.name}" in run(other, "rollout abort web", 1)
+    wait_until("it misses the writer", lambda: names_up(other) == {other.name}, 60)
+    assert "hearsay rollout skip web/" in run(other, "kv put web/conf 2 --wait applied --timeout 6s", 1)
+    run(other, f"rollout skip web {writer.name}")
+    run(other, "kv put web/conf 2 --wait applied --timeout 30s")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("fleet", ["network_cluster"], indirect=True)
+def test_orders_that_are_given_on_both_sides_of_a_partition_all_count(fleet):
+    first, *others = fleet.in_order(4, then="while grep -q 3 $HEARSAY_DIR/conf; do sleep 0.1; done")
+    deployer = fleet.add()
+    wait_until("it sees them", lambda: len(names_up(deployer)) == 4)
+    run(deployer, "kv put web/conf 3")
+    wait_until("the first has it", lambda: has(first) == "3" and rollout(deployer)["members"][0].get("tried"))
+    first.kill()
+    wait_until("all know of the halt", lambda: all(rollout(one)["state"] == "halted" for one in [deployer, *others]), 60)
+    fleet.cluster.part(others, [deployer])
+    run(others[0], "rollout abort web")
+    run(others[0], f"rollout skip web {others[2].name}")
+    run(deployer, f"rollout skip web {first.name}")  # it has not heard of the abort, so this ends the halt there
+    fleet.cluster.heal()
+
+    def skipped(one):
+        return {row["name"] for row in rollout(one)["members"] if row["state"] == "skipped"}
+
+    wait_until("both skips count", lambda: all(skipped(one) == {first.name, others[2].name} for one in [deployer, *others]), 120)
+    assert {rollout(one)["state"] for one in [deployer, *others]} == {"aborted"}
+    assert [has(one) for one in others] == ["2"] * 3
+    run(deployer, "rollout resume web")
+    wait_until("it is tried again", lambda: "3" in [has(one) for one in others], 60)
 
 
 @pytest.mark.long

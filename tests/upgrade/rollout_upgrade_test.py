@@ -89,3 +89,13 @@ def test_a_fleet_can_be_replaced_while_only_an_old_seed_keeps_running(fleet):
     for one in newcomers:
         fleet.sync(one)
     wait_until("they have it", lambda: rollout(newcomers[0])["state"] == "done" and all(has(one) == "3" for one in newcomers), 90)
+
+
+def test_commands_warn_that_an_old_agent_cannot_ask_whether_they_have_arrived(fleet):
+    (member,) = fleet.in_order(1, soak="4s")
+    old = fleet.cluster.hearsay("n2", "--join", member.address, program=RELEASED, profile="lan").start()
+    wait_until("it sees the member", lambda: old.json("rollout", "status")["rollouts"] and names_up(old) == {member.name})
+    run(old, "kv put web/conf 3 --wait 2")
+    assert "too old to ask" in run(old, "rollout abort web")
+    wait_until("the abort has arrived", lambda: rollout(member)["state"] == "aborted")
+    assert "too old to ask" not in run(member, "rollout resume web")

@@ -139,14 +139,14 @@ void get_kv(KvPolls& polls, const api::KvRead& request, const ReplyWith<api::Bin
 
 }  // namespace
 
-void add_kv_routes(Router& router, Cluster& cluster) {
+void add_kv_routes(Router& router, Cluster& cluster, LimitedQueries& queries) {
   KvWriter& writer = router.own<KvWriter>(cluster, router);
   router.serve(api::kListKv, &list_kv, cluster);
   router.serve(api::kWriteKv, &write_kv, writer);
   router.serve(api::kGetKv, &get_kv, router.own<KvPolls>(cluster));
   router.serve(api::kPutKv, &put_kv, writer);
   router.serve(api::kDeleteKv, &delete_kv, writer);
-  router.serve(api::kGetKvStatus, &get_kv_status, router.own<LimitedQueries>(cluster), &needs_of_kv_status);
+  router.serve(api::kGetKvStatus, &get_kv_status, queries, &needs_of_kv_status);
   router.serve(api::kRepairKv, &repair_kv, cluster);
 }
 

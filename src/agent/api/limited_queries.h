@@ -1,4 +1,4 @@
-// The queries of a route that needs only the permission to read. Everybody may ask, so the oldest one ends when
+// The queries of all routes that need only the permission to read. Everybody may ask, so the oldest one ends when
 // there are too many.
 #pragma once
 

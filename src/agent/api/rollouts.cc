@@ -1,20 +1,15 @@
 // /v1/rollouts: versions that members apply in stages.
 #include <algorithm>
-#include <memory>
 
 #include "agent/api/all.h"
-#include "agent/api/limited_queries.h"
 #include "agent/api/views.h"
 #include "api/bytes.h"
 #include "api/text.h"
 #include "hearsay/rollouts.h"
 #include "services/rollout/records.h"
-#include "services/rollout_keys.h"
 
 namespace hearsay::agent {
 namespace {
-
-constexpr Duration kHoldersWait = std::chrono::seconds(2);
 
 api::Rollout rollout_view(const Rollout& rollout) {
   const auto member = [](const Rollout::Member& row) {
@@ -25,7 +20,8 @@ api::Rollout rollout_view(const Rollout& rollout) {
                               .note = row.note,
                               .tried = row.has_tried,
                               .on_trial = row.is_on_trial,
-                              .excluded = row.is_excluded};
+                              .excluded = row.is_excluded,
+                              .departed = row.has_departed};
   };
   const auto past = [](const Rollout::Past& row) {
     return api::PastRollout{.version = row.version,
@@ -67,49 +63,6 @@ void control_rollout(Cluster& cluster, const api::RolloutOrder& order, const Rep
       reply.with([](const KvVersion& version) {
         return api::KvStamp{to_string(version), api::time_text(version.written()), version.writer};
       }));
-}
-
-KvVersion latest_value(Cluster& cluster, const std::string& prefix) {
-  KvVersion latest;
-  ListKv list{.prefix = prefix, .values = false};
-  for (auto page = cluster.read(list); !page.empty(); page = cluster.read(list)) {
-    for (const KvEntry& entry : page) latest = std::max(latest, entry.version);
-    list.after = page.back().key;
-  }
-  return latest;
-}
-
-// `latest`, or a deletion after it. Only the history has those.
-KvVersion latest_with_deletions(Cluster& cluster, const std::string& prefix, KvVersion latest) {
-  ListKvHistory later{.since = latest.written(), .prefix = prefix};
-  for (bool has_more = true; has_more;) {
-    const KvPasts pasts = cluster.read(later);
-    for (const KvPasts::Past& past : pasts.keys) {
-      for (const KvUpdate& change : past.values) latest = std::max(latest, change.version);
-    }
-    has_more = pasts.after.has_value();
-    later.after = pasts.after.value_or("");
-  }
-  return latest;
-}
-
-void find_rollout_holders(LimitedQueries& queries, const api::RolloutPrefix& wanted,
-                          const ReplyWith<api::RolloutHolders>& reply) {
-  if (const auto error = fault_of(StepRollout{wanted.prefix, "1"})) return reply.fail(*error);
-  const KvVersion value = latest_value(queries.cluster, wanted.prefix);
-  const KvVersion record = latest_value(queries.cluster, services::rollout::records_folder_of(wanted.prefix));
-  const KvVersion latest = latest_with_deletions(queries.cluster, wanted.prefix, std::max(value, record));
-  if (latest == KvVersion{})
-    return reply.fail({Errc::not_found, "there is nothing under " + in_quotes(wanted.prefix),
-                       "`hearsay rollout status` lists the prefixes"});
-  const auto holders = std::make_shared<api::RolloutHolders>();
-  holders->writer = value.writer;
-  const auto on_end = reply.with([holders](const QueryEnd&) {
-    std::ranges::sort(holders->members);
-    return *holders;
-  });
-  queries.ask(FindKvHolders{.version = latest, .timeout = kHoldersWait}, reply, on_end,
-              [holders](const QueryReply& answer) { holders->members.push_back(answer.from); });
 }
 
 // Released programs may send such steps, so they are not refused.
@@ -178,7 +131,6 @@ void get_rollout_values(Cluster& cluster, const api::RolloutVersion& wanted,
 void add_rollout_routes(Router& router, Cluster& cluster) {
   router.serve(api::kListRollouts, &list_rollouts, cluster);
   router.serve(api::kControlRollout, &control_rollout, cluster);
-  router.serve(api::kFindRolloutHolders, &find_rollout_holders, router.own<LimitedQueries>(cluster));
   router.serve(api::kStepRollout, &step_rollout, cluster);
   router.serve(api::kGetRolloutValues, &get_rollout_values, cluster);
 }

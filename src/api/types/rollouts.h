@@ -17,7 +17,8 @@ HEARSAY_STRUCT(RolloutMember, "A member that takes part in a rollout.",
   (Text, note, "What is wrong there, or empty."),
   (bool, tried, "It has begun to apply the present version.", kOmitEmpty),
   (bool, on_trial, "It would go back from its version if it lost its agent.", kOmitEmpty),
-  (bool, excluded, "The changes of the present version are only for other members.", kOmitEmpty));
+  (bool, excluded, "The changes of the present version are only for other members.", kOmitEmpty),
+  (bool, departed, "It has left or shut down, so nobody waits for it.", kOmitEmpty));
 
 HEARSAY_STRUCT(PastRollout, "One version that was rolled out.",
   (Text, version, "The version."),
@@ -58,7 +59,8 @@ HEARSAY_STRUCT(RolloutPrefix, "Selects one rollout.",
 
 HEARSAY_STRUCT(RolloutHolders, "Who has the latest write or order. An agent that has just been cut off still shows the old reports of the others.",
   (List<Text>, members, "Those that have confirmed it within 2 s, including this one."),
-  (Text, writer, "The member that wrote the latest value. Of two halves of a fleet, only its half continues."));
+  (Text, writer, "The member that wrote the latest value. Of two halves of a fleet, only its half continues."),
+  (List<Text>, recent_writers, "The members that have written under the prefix since the last good version, and have not left. A half that is cut off with one of them may still roll out what that one wrote."));
 
 HEARSAY_STRUCT(RolloutStep, "How this member is. Send it twice a second.",
   (Text, prefix, "The prefix.", kSubject),

@@ -19,6 +19,8 @@
 namespace hearsay::cli {
 namespace {
 
+constexpr const char* kOlderAgentCure = "the agent is older than this command: `hearsay info` shows its version";
+
 Result<std::string> read_token_file(const std::string& path) {
   const auto text = disk::read_text_file(path);
   if (!text) return text;
@@ -64,6 +66,8 @@ Error ApiClient::with_cure(Error error) {
   return error;
 }
 
+bool ApiClient::is_unknown_route(const Error& error) { return error.cure == kOlderAgentCure; }
+
 Result<http::Response> ApiClient::fetch(http::Call call, Duration timeout) const {
   call.timeout = std::chrono::ceil<std::chrono::milliseconds>(timeout);
   auto response = client().call(call);
@@ -74,8 +78,7 @@ Result<http::Response> ApiClient::fetch(http::Call call, Duration timeout) const
     return response;
   }
   Error error = http::error_of(*response);
-  if (error.code == Errc::not_found && lacks_route(client(), call))
-    error.cure = "the agent is older than this command: `hearsay info` shows its version";
+  if (error.code == Errc::not_found && lacks_route(client(), call)) error.cure = kOlderAgentCure;
   if (!response->body.starts_with('{'))
     error.cure = "is this the port of `http` or `https`? Consul's API does not take commands";
   return Failure(std::move(error));

@@ -66,6 +66,8 @@ class ApiClient {
   std::string address() const { return http::to_string(endpoint_); }
   // Adds the cure for "no agent answers".
   static Error with_cure(Error error);
+  // Whether a call has failed because the agent is of a release that lacks its route.
+  static bool is_unknown_route(const Error& error);
 
  private:
   ApiClient(http::Endpoint endpoint, std::string token_file, std::string token)

@@ -172,9 +172,10 @@ class FollowedRollout {
     if (!has_seen_stages_) {
       const RolloutHolders holders = ask_rollout_holders(client, last_);
       if (!holders.confirm_status())
-        return tell("these have not confirmed the write, so this agent may be cut off: " +
-                    base::listed(holders.missing));
-      is_unconfirmed_ = !holders.were_asked;
+        return tell(
+            "too few members have confirmed the write, so this agent may be cut off; " + holders.who_is_missing(),
+            "if a member is gone for good: hearsay rollout skip " + printable(prefix_) + " NAME\n");
+      is_unconfirmed_ = holders.is_agent_too_old;
     }
     print_(rollout_result(last_) + rollout_remarks(last_));
     end(std::nullopt);

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/listed.h"
 #include "cli/rollout/summary.h"
-#include "services/rollout/records.h"
 
 namespace hearsay::cli {
 namespace {
@@ -17,20 +17,27 @@ RolloutHolders::Share share_of_holders(std::size_t confirmed, std::size_t missin
 
 }  // namespace
 
+std::string RolloutHolders::who_is_missing() const {
+  return error ? "the members could not be asked: " + error->cause : "missing are " + base::listed(missing);
+}
+
 RolloutHolders ask_rollout_holders(const ApiClient& client, const api::Rollout& rollout) {
   const auto answer = client.call(api::kFindRolloutHolders, {rollout.now.prefix});
+  // Otherwise the agent is too old to ask, or the prefix has nothing that could be confirmed. The status has to do.
+  if (!answer && answer.error().code != Errc::not_found) return {.error = answer.error()};
   const auto has_answered = [&](const std::string& name) {
-    return answer && std::ranges::binary_search(answer->members, name);
+    return std::ranges::binary_search(answer->members, name);
   };
-  RolloutHolders holders{.were_asked = answer || answer.error().code != Errc::not_found};
-  holders.has_writer = !holders.were_asked || (answer && has_answered(answer->writer));
+  RolloutHolders holders{.has_writer = !answer || has_answered(answer->writer),
+                         .is_agent_too_old = !answer && ApiClient::is_unknown_route(answer.error())};
+  holders.has_recent_writers = !answer || std::ranges::all_of(answer->recent_writers, has_answered);
   std::size_t confirmed = 0;
   for (const api::RolloutMember& member : rollout.members) {
     if (is_in_state(member, Rollout::MemberState::skipped)) continue;
     const bool is_shown_up = !is_in_state(member, Rollout::MemberState::down);
-    if (holders.were_asked ? has_answered(member.name) : is_shown_up) {
+    if (answer ? has_answered(member.name) : is_shown_up) {
       ++confirmed;
-    } else if (!member.note.starts_with(services::rollout::kDepartedNote)) {
+    } else if (!member.departed) {
       holders.missing.push_back(member.name);
       holders.misses_member_shown_up = holders.misses_member_shown_up || is_shown_up;
     }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,15 +14,21 @@ namespace hearsay::cli {
 struct RolloutHolders {
   enum class Share : std::uint8_t { too_few, half, most };
   // Whether the members that are missing cannot continue the rollout by themselves.
-  bool can_stop_rollout() const { return share == Share::most || (share == Share::half && has_writer); }
-  // Half is enough for a success, but not while the status still counts the others as well.
-  bool confirm_status() const { return share == Share::most || (share == Share::half && !misses_member_shown_up); }
+  bool can_stop_rollout() const { return share == Share::most || (is_deciding_half() && has_writer); }
+  // Such a half is enough for a success, but not while the status still counts the others as well.
+  bool confirm_status() const { return share == Share::most || (is_deciding_half() && !misses_member_shown_up); }
+  // The other half may have missed the latest writes, and would continue with the writer of an earlier one.
+  bool is_deciding_half() const { return share == Share::half && has_recent_writers; }
+  // "missing are n1 and n2", or why that is not known.
+  std::string who_is_missing() const;
 
   Share share = Share::too_few;        // of the participants that have confirmed
   std::vector<std::string> missing{};  // the others, unless they are skipped, or have left or shut down
   bool has_writer = false;             // of the present version
+  bool has_recent_writers = false;     // all since the last good version
   bool misses_member_shown_up = false;
-  bool were_asked = true;  // false: the agent is of release 0.4, so its status had to do
+  bool is_agent_too_old = false;  // it is of release 0.4, so its status had to do
+  std::optional<Error> error{};   // the agent has refused the question, or has not answered
 };
 inline constexpr const char* kNotAskedWarning =
     "warning: this agent is too old to ask the members whether they have got this, and it may be cut off; look at "

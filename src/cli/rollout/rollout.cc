@@ -1,7 +1,6 @@
 // `hearsay rollout`: shows and controls the versions that members apply in stages.
 #include <CLI/CLI.hpp>
 
-#include "base/listed.h"
 #include "cli/command.h"
 #include "cli/kv/copy.h"
 #include "cli/rollout/follow.h"
@@ -101,10 +100,9 @@ int confirm_order(const std::string& verb, const ApiClient& client, const api::R
   RolloutHolders holders;
   for (int tries = 0; tries < kTries && !holders.can_stop_rollout(); ++tries)
     holders = ask_rollout_holders(client, rollout);
-  if (!holders.were_asked) terminal.err(kNotAskedWarning);
+  if (holders.is_agent_too_old) terminal.err(kNotAskedWarning);
   if (holders.can_stop_rollout()) return kDone;
-  const std::string cause =
-      "too few members have confirmed this order; missing are " + base::listed(holders.missing);
+  const std::string cause = "too few members have confirmed this order; " + holders.who_is_missing();
   if (verb != "abort") {
     terminal.err("warning: " + printable(cause) + ", which get it only when they are back\n");
     return kDone;

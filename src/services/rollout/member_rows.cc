@@ -39,7 +39,7 @@ std::string note_of(const Facts& facts, const Participant& member) {
   if (!member.is_known() && !member.end) return "it has no sync, is down, or was removed or revoked";
   const bool has_failed = member.phase_in(run.trial()) == Phase::failed;
   const std::string failure = has_failed ? "; before: " + report.note : "";
-  if (member.has_departed()) return kDepartedNote + failure;
+  if (member.has_departed()) return "it has left or shut down" + failure;
   if (report.is_stopped) return "its sync does not run" + failure;
   if (!has_failed && member.phase_in(facts.good.trial()) == Phase::failed)
     return "it has failed with the last good version: " + report.note;
@@ -61,6 +61,7 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
       member.is_up() && is_trying(member.report.phase) && member.report.fallback != member.report.tried;
   row.status = member.is_up() ? reported_state(facts, member, is_for_all) : MemberState::down;
   if ((is_for_all ? run.orders.left_out : run.orders.skipped).contains(name)) row.status = MemberState::skipped;
+  row.has_departed = member.has_departed();
   row.is_excluded = is_this(member.report.excluded);
   if (!is_for_all && row.is_excluded) {
     row.status = MemberState::skipped;

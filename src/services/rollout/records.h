@@ -29,9 +29,6 @@ inline constexpr std::string_view kLocalVersion = "local";
 // Stands for the last good version without a file that has since become one for this member.
 inline constexpr std::string_view kPartialVersion = "partial";
 
-// Begins the note of such a member in the status.
-inline constexpr const char* kDepartedNote = "it has left or shut down";
-
 // While this record exists, the prefix may have only a part of a version, so every new one is halted. It is an End.
 inline constexpr const char* kRestoringRecord = "restoring";
 

@@ -1035,6 +1035,7 @@ export interface Rollout {
 export interface RolloutHolders {
   members: string[];
   writer: string;
+  recent_writers: string[];
 }
 export interface RolloutList {
   rollouts: Rollout[];
@@ -1048,6 +1049,7 @@ export interface RolloutMember {
   tried?: boolean;
   on_trial?: boolean;
   excluded?: boolean;
+  departed?: boolean;
 }
 export interface RolloutNotice {
   kind: "rollout";

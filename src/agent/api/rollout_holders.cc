@@ -1,0 +1,102 @@
+// /v1/rollouts/holders: which members have the latest write or order of a prefix.
+#include <algorithm>
+#include <memory>
+#include <set>
+
+#include "agent/api/all.h"
+#include "agent/api/limited_queries.h"
+#include "hearsay/rollouts.h"
+#include "services/rollout_keys.h"
+
+namespace hearsay::agent {
+namespace {
+
+constexpr Duration kHoldersWait = std::chrono::seconds(2);
+
+KvVersion latest_value(Cluster& cluster, const std::string& prefix) {
+  KvVersion latest;
+  ListKv list{.prefix = prefix, .values = false};
+  for (auto page = cluster.read(list); !page.empty(); page = cluster.read(list)) {
+    for (const KvEntry& entry : page) latest = std::max(latest, entry.version);
+    list.after = page.back().key;
+  }
+  return latest;
+}
+
+// With deletions and replaced values, which only the history has.
+std::set<KvVersion> writes_after(Cluster& cluster, const std::string& prefix, const KvVersion& after) {
+  std::set<KvVersion> writes;
+  ListKvHistory later{.since = after.written(), .prefix = prefix};
+  for (bool has_more = true; has_more;) {
+    const KvPasts pasts = cluster.read(later);
+    for (const KvPasts::Past& past : pasts.keys) {
+      for (const KvUpdate& change : past.values) {
+        if (change.version > after) writes.insert(change.version);
+      }
+    }
+    has_more = pasts.after.has_value();
+    later.after = pasts.after.value_or("");
+  }
+  return writes;
+}
+
+// An ephemeral member that is cut off is soon forgotten, but a rollout still lists it if it takes part.
+std::vector<std::string> writers_that_may_run(const std::set<KvVersion>& writes, const std::vector<Member>& members,
+                                              const std::vector<Rollout>& rollouts) {
+  std::set<std::string> may_run;
+  for (const Member& member : members) {
+    if (member.status != Status::left) may_run.insert(member.name);
+  }
+  for (const Rollout& rollout : rollouts) {
+    for (const Rollout::Member& row : rollout.members) {
+      if (!row.has_departed) may_run.insert(row.name);
+    }
+  }
+  std::set<std::string> writers;
+  for (const KvVersion& write : writes) {
+    if (may_run.contains(write.writer)) writers.insert(write.writer);
+  }
+  return {writers.begin(), writers.end()};
+}
+
+void ask_for_holders(LimitedQueries& queries, const KvVersion& version, api::RolloutHolders known,
+                     const ReplyWith<api::RolloutHolders>& reply) {
+  const auto holders = std::make_shared<api::RolloutHolders>(std::move(known));
+  const auto on_end = reply.with([holders](const QueryEnd&) {
+    std::ranges::sort(holders->members);
+    return *holders;
+  });
+  queries.ask(FindKvHolders{.version = version, .timeout = kHoldersWait}, reply, on_end,
+              [holders](const QueryReply& answer) { holders->members.push_back(answer.from); });
+}
+
+void find_rollout_holders(LimitedQueries& queries, const api::RolloutPrefix& wanted,
+                          const ReplyWith<api::RolloutHolders>& reply) {
+  if (const auto error = fault_of(StepRollout{wanted.prefix, "1"})) return reply.fail(*error);
+  Cluster& cluster = queries.cluster;
+  const std::string records = services::rollout::records_folder_of(wanted.prefix);
+  const KvVersion last_good = cluster.read(ReadKv{records + "last"}).value_or(KvEntry{}).version;
+  const std::set<KvVersion> writes = writes_after(cluster, wanted.prefix, last_good);
+  const KvVersion value = latest_value(cluster, wanted.prefix);
+  const KvVersion latest =
+      std::max({value, latest_value(cluster, records), writes.empty() ? KvVersion{} : *writes.rbegin()});
+  if (latest == KvVersion{})
+    return reply.fail({Errc::not_found, "there is nothing under " + in_quotes(wanted.prefix),
+                       "`hearsay rollout status` lists the prefixes"});
+  cluster.members([=, &queries](const Cluster::Members& members, Now) {
+    queries.cluster.ask(ListRollouts{wanted.prefix}, [=, &queries](const Result<std::vector<Rollout>>& rollouts) {
+      if (!rollouts) return reply.fail(rollouts.error());
+      ask_for_holders(queries, latest,
+                      {.writer = value.writer, .recent_writers = writers_that_may_run(writes, *members, *rollouts)},
+                      reply);
+    });
+  });
+}
+
+}  // namespace
+
+void add_rollout_holders_route(Router& router, LimitedQueries& queries) {
+  router.serve(api::kFindRolloutHolders, &find_rollout_holders, queries);
+}
+
+}  // namespace hearsay::agent
