@@ -434,7 +434,8 @@ def test_a_check_that_began_before_the_command_ended_does_not_pass_a_version(fle
     wait_until("the first version is watched", lambda: rollout(one)["members"][0]["state"] == "soaking")
     run(one, "service report service:web passing")
     fleet.settle()
-    assert "is being watched" in run(one, "kv put web/conf 2 --wait applied --timeout 10s", 1)
+    said = run(one, "kv put web/conf 2 --wait applied --timeout 25s", 1)
+    assert "is being watched" in said and said.count("its soak has not begun") == 1
     run(one, "service report service:web passing")
     run(one, "rollout status web --wait")
 

@@ -98,6 +98,15 @@ class FollowedRollout {
     told_ = std::move(progress);
   }
 
+  // Once for each member, because the output of its check may change with every run.
+  void tell_why_soaks_wait() {
+    for (const api::RolloutMember& member : last_.members) {
+      const bool waits = is_in_state(member, Rollout::MemberState::soaking) && !member.note.empty();
+      if (waits && told_notes_.insert(member.name).second)
+        print_(printable(member.name + ": " + member.note) + "\n");
+    }
+  }
+
   Result<void> read_state(const ApiClient& client) {
     const auto all = client.call(api::kListRollouts, {prefix_});
     if (!all) return Failure(all.error());
@@ -150,8 +159,11 @@ class FollowedRollout {
         return end(Error{Errc::wrong_state, member.name + ": " + member.note,
                          "`hearsay rollout status " + prefix_ + "` shows the others"});
     }
-    if (!is_in_state(last_, Rollout::State::done))
-      return tell(last_.line, is_in_state(last_, Rollout::State::blocked) ? rollout_remarks(last_) : "");
+    if (is_in_state(last_, Rollout::State::blocked)) return tell(last_.line, rollout_remarks(last_));
+    if (!is_in_state(last_, Rollout::State::done)) {
+      tell(last_.line);
+      return tell_why_soaks_wait();
+    }
     const auto lacking = members_lacking_good(last_);
     if (!lacking.empty()) return tell("waiting for " + base::listed(lacking));
     // A new member that is not healthy yet may still halt it.
@@ -187,6 +199,7 @@ class FollowedRollout {
   std::optional<std::string> version_;
   api::Rollout last_;
   RolloutProgress told_;
+  std::set<std::string> told_notes_;  // of these members
   bool has_ended_ = false;
   bool has_seen_stages_ = false;
   bool is_unconfirmed_ = false;
