@@ -175,6 +175,19 @@ def test_a_write_on_the_half_without_the_writer_does_not_give_it_the_last_word(f
     run(other, "kv put web/conf 2 --wait applied --timeout 30s")
 
 
+@pytest.mark.parametrize("fleet", ["network_cluster"], indirect=True)
+def test_a_writer_that_has_left_may_be_back_on_the_other_half(fleet):
+    far, near = fleet.in_order(2, then="while grep -q 3 $HEARSAY_DIR/conf; do sleep 0.1; done")
+    deployer = fleet.add()
+    run(deployer, "kv put web/conf 3 --wait 3")
+    wait_until("both know the plan", lambda: rollout(far)["stage"] and rollout(near)["stage"])
+    run(deployer, "leave")
+    fleet.cluster.part([far], [near])
+    wait_until("it misses the other", lambda: names_up(near) == {near.name}, 60)
+    assert "hearsay rollout skip" in run(near, "rollout abort web", 1)
+    assert f"missing are {far.name}" in run(near, "kv put web/conf 2 --wait applied --timeout 6s", 1)
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("fleet", ["network_cluster"], indirect=True)
 def test_orders_that_are_given_on_both_sides_of_a_partition_all_count(fleet):

@@ -40,34 +40,11 @@ std::set<KvVersion> writes_after(Cluster& cluster, const std::string& prefix, co
   return writes;
 }
 
-// An ephemeral member that is cut off is soon forgotten, but a rollout still lists it if it takes part.
-std::vector<std::string> writers_that_may_run(const std::set<KvVersion>& writes, const std::vector<Member>& members,
-                                              const std::vector<Rollout>& rollouts) {
-  std::set<std::string> may_run;
-  for (const Member& member : members) {
-    if (member.status != Status::left) may_run.insert(member.name);
-  }
-  for (const Rollout& rollout : rollouts) {
-    for (const Rollout::Member& row : rollout.members) {
-      if (!row.has_departed) may_run.insert(row.name);
-    }
-  }
+// Also those that have left, because they may have returned behind a partition.
+std::vector<std::string> writers_of(const std::set<KvVersion>& writes) {
   std::set<std::string> writers;
-  for (const KvVersion& write : writes) {
-    if (may_run.contains(write.writer)) writers.insert(write.writer);
-  }
+  for (const KvVersion& write : writes) writers.insert(write.writer);
   return {writers.begin(), writers.end()};
-}
-
-void ask_for_holders(LimitedQueries& queries, const KvVersion& version, api::RolloutHolders known,
-                     const ReplyWith<api::RolloutHolders>& reply) {
-  const auto holders = std::make_shared<api::RolloutHolders>(std::move(known));
-  const auto on_end = reply.with([holders](const QueryEnd&) {
-    std::ranges::sort(holders->members);
-    return *holders;
-  });
-  queries.ask(FindKvHolders{.version = version, .timeout = kHoldersWait}, reply, on_end,
-              [holders](const QueryReply& answer) { holders->members.push_back(answer.from); });
 }
 
 void find_rollout_holders(LimitedQueries& queries, const api::RolloutPrefix& wanted,
@@ -76,21 +53,21 @@ void find_rollout_holders(LimitedQueries& queries, const api::RolloutPrefix& wan
   Cluster& cluster = queries.cluster;
   const std::string records = services::rollout::records_folder_of(wanted.prefix);
   const KvVersion last_good = cluster.read(ReadKv{records + "last"}).value_or(KvEntry{}).version;
-  const std::set<KvVersion> writes = writes_after(cluster, wanted.prefix, last_good);
-  const KvVersion value = latest_value(cluster, wanted.prefix);
+  std::set<KvVersion> writes = writes_after(cluster, wanted.prefix, last_good);
+  if (const KvVersion value = latest_value(cluster, wanted.prefix); value != KvVersion{}) writes.insert(value);
   const KvVersion latest =
-      std::max({value, latest_value(cluster, records), writes.empty() ? KvVersion{} : *writes.rbegin()});
+      std::max(latest_value(cluster, records), writes.empty() ? KvVersion{} : *writes.rbegin());
   if (latest == KvVersion{})
     return reply.fail({Errc::not_found, "there is nothing under " + in_quotes(wanted.prefix),
                        "`hearsay rollout status` lists the prefixes"});
-  cluster.members([=, &queries](const Cluster::Members& members, Now) {
-    queries.cluster.ask(ListRollouts{wanted.prefix}, [=, &queries](const Result<std::vector<Rollout>>& rollouts) {
-      if (!rollouts) return reply.fail(rollouts.error());
-      ask_for_holders(queries, latest,
-                      {.writer = value.writer, .recent_writers = writers_that_may_run(writes, *members, *rollouts)},
-                      reply);
-    });
+  const auto holders = std::make_shared<api::RolloutHolders>();
+  holders->writers = writers_of(writes);
+  const auto on_end = reply.with([holders](const QueryEnd&) {
+    std::ranges::sort(holders->members);
+    return *holders;
   });
+  queries.ask(FindKvHolders{.version = latest, .timeout = kHoldersWait}, reply, on_end,
+              [holders](const QueryReply& answer) { holders->members.push_back(answer.from); });
 }
 
 }  // namespace

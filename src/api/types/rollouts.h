@@ -59,8 +59,7 @@ HEARSAY_STRUCT(RolloutPrefix, "Selects one rollout.",
 
 HEARSAY_STRUCT(RolloutHolders, "Who has the latest write or order. An agent that has just been cut off still shows the old reports of the others.",
   (List<Text>, members, "Those that have confirmed it within 2 s, including this one."),
-  (Text, writer, "The member that wrote the latest value. Of two halves of a fleet, only its half continues."),
-  (List<Text>, recent_writers, "The members that have written under the prefix since the last good version, and have not left. A half that is cut off with one of them may still roll out what that one wrote."));
+  (List<Text>, writers, "The members that wrote the latest value, or any since the last good version. Half of a fleet that is cut off with one of them may still roll out what that one wrote."));
 
 HEARSAY_STRUCT(RolloutStep, "How this member is. Send it twice a second.",
   (Text, prefix, "The prefix.", kSubject),

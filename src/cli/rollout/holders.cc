@@ -28,9 +28,8 @@ RolloutHolders ask_rollout_holders(const ApiClient& client, const api::Rollout& 
   const auto has_answered = [&](const std::string& name) {
     return std::ranges::binary_search(answer->members, name);
   };
-  RolloutHolders holders{.has_writer = !answer || has_answered(answer->writer),
+  RolloutHolders holders{.has_writers = !answer || std::ranges::all_of(answer->writers, has_answered),
                          .is_agent_too_old = !answer && ApiClient::is_unknown_route(answer.error())};
-  holders.has_recent_writers = !answer || std::ranges::all_of(answer->recent_writers, has_answered);
   std::size_t confirmed = 0;
   for (const api::RolloutMember& member : rollout.members) {
     if (is_in_state(member, Rollout::MemberState::skipped)) continue;

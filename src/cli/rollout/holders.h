@@ -13,19 +13,17 @@ namespace hearsay::cli {
 
 struct RolloutHolders {
   enum class Share : std::uint8_t { too_few, half, most };
-  // Whether the members that are missing cannot continue the rollout by themselves.
-  bool can_stop_rollout() const { return share == Share::most || (is_deciding_half() && has_writer); }
+  // Whether the members that are missing cannot continue a rollout by themselves. Half of them could, with the
+  // writer of any version that is the latest one to them.
+  bool can_stop_rollout() const { return share == Share::most || (share == Share::half && has_writers); }
   // Such a half is enough for a success, but not while the status still counts the others as well.
-  bool confirm_status() const { return share == Share::most || (is_deciding_half() && !misses_member_shown_up); }
-  // The other half may have missed the latest writes, and would continue with the writer of an earlier one.
-  bool is_deciding_half() const { return share == Share::half && has_recent_writers; }
+  bool confirm_status() const { return can_stop_rollout() && (share == Share::most || !misses_member_shown_up); }
   // "missing are n1 and n2", or why that is not known.
   std::string who_is_missing() const;
 
   Share share = Share::too_few;        // of the participants that have confirmed
   std::vector<std::string> missing{};  // the others, unless they are skipped, or have left or shut down
-  bool has_writer = false;             // of the present version
-  bool has_recent_writers = false;     // all since the last good version
+  bool has_writers = false;            // all since the last good version
   bool misses_member_shown_up = false;
   bool is_agent_too_old = false;  // it is of release 0.4, so its status had to do
   std::optional<Error> error{};   // the agent has refused the question, or has not answered

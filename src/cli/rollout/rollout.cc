@@ -109,7 +109,8 @@ int confirm_order(const std::string& verb, const ApiClient& client, const api::R
   }
   return report(terminal, "rollout abort",
                 {Errc::unreachable, cause,
-                 "if this agent is cut off, they may finish the rollout, so repeat the command on one of them"});
+                 "if this agent is cut off, they may finish the rollout, so repeat the command on one of them; "
+                 "if they are gone for good, use `hearsay rollout skip`"});
 }
 
 // Gives the order, unless the verb is "status", and shows what follows.

@@ -1034,8 +1034,7 @@ export interface Rollout {
 }
 export interface RolloutHolders {
   members: string[];
-  writer: string;
-  recent_writers: string[];
+  writers: string[];
 }
 export interface RolloutList {
   rollouts: Rollout[];
