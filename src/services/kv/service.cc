@@ -326,7 +326,7 @@ void Kv::end_repair(Context& context, std::optional<Error> error) {
   const Repair& repair = spreading_.repair();
   if (error) {
     refuse(context, repair.command(), *std::move(error));
-    return spreading_.hurry(context);
+    return spreading_.hurry_after_failure(context);
   }
   if (writing_.write_again(context)) write_waiting(context);
   done<RepairKv>(context, repair.command(), repair.found());

@@ -22,6 +22,7 @@ constexpr int kRumorIntervals = 6;
 // Quick comparisons: how many, and with how many members each.
 constexpr unsigned kHurries = 3;
 constexpr std::size_t kHurryPeers = 3;
+constexpr Duration kRetryPause = std::chrono::milliseconds(20);  // between those that follow failures
 // On average, this many members tell a new one that there are entries.
 constexpr std::uint32_t kViewsForNewcomer = 5;
 // Rumors carry a write for less than this time.
@@ -128,6 +129,14 @@ void Spreading::wake(const Context& context) {
 void Spreading::hurry(const Context& context) {
   hurries_ = kHurries;
   tick_ = context.now.steady;
+}
+
+// A hurried view makes the peer begin a comparison. So two members that refuse each other's questions would
+// otherwise take turns as fast as the network allows.
+void Spreading::hurry_after_failure(const Context& context) {
+  hurries_ = kHurries;
+  tick_ = first_of(tick_, std::max(context.now.steady, next_retry_));
+  if (context.now.steady >= next_retry_) next_retry_ = context.after(kRetryPause);
 }
 
 void Spreading::compare_at_once() {

@@ -45,6 +45,7 @@ class Spreading {
   // There may be something to compare: wake() within an interval, hurry() at once and with several members.
   void wake(const component::Context& context);
   void hurry(const component::Context& context);
+  void hurry_after_failure(const component::Context& context);
   void compare_at_once();
   // Somebody waits for a write that is on its way, or that this node has missed.
   void wait_for_rumors(const component::Context& context);
@@ -98,6 +99,7 @@ class Spreading {
   Time next_witness_{};      // when to look for entries that need one (witness.h)
   Duration witness_pause_{};
   Time next_warning_{};
+  Time next_retry_{};     // no failure leads to a comparison before then
   std::string unproven_;  // the last refusal of an entry that a peer could not prove
   Time tick_ = kNever;    // when to compare
   ComparePauses pauses_;
