@@ -77,8 +77,9 @@ struct Facts {
   std::set<std::string> once_good{};  // the versions in the history that have passed all stages
   bool has_ended_run = false;         // the history has one besides the present one, done or halted
   Duration version_age{};
-  Duration written_ago{};  // by wall clocks, so it may only make a decision more careful
-  std::string writer{};    // of the latest value
+  Duration written_ago{};          // by wall clocks, so it may only make a decision more careful
+  std::string writer{};            // of the latest value
+  bool may_predate_start = false;  // the latest value may have been written before this node started
   bool sees_writer = true;
   bool may_have_lost_writer = false;  // together with other members, and its silence is not noticed yet
   Duration records_age{};             // since one of them has changed

@@ -45,8 +45,6 @@ bool is_expected_elsewhere(const Context& context, const Facts& facts) {
          context.now.steady - arrival.probed_at < kReportWait;
 }
 
-Duration uptime_of(const Context& context) { return context.now.steady - context.members.self_row().status_since; }
-
 // A member that has left starts again with its keys, but without a list. The others have given its turn away, and
 // its copy of the plan may not say so, or it has left before there was one. New machines that find it know no more
 // than it does.
@@ -54,7 +52,7 @@ bool may_follow_outdated_plan(const Context& context, const Facts& facts) {
   if (!component::has_restarted(context) || facts.has_saved_list || facts.is_present_good()) return false;
   const auto& plan = facts.present.plan;
   const bool is_from_earlier_run =
-      !facts.good.version.empty() && !facts.present.version.empty() && facts.written_ago > uptime_of(context);
+      !facts.good.version.empty() && !facts.present.version.empty() && facts.may_predate_start;
   if (!plan && !is_from_earlier_run) return false;
   if (facts.has_met_old_member) return false;
   const table::MemberTable& members = context.members;
@@ -168,7 +166,7 @@ void find_unheard_members(const Context& context, Facts& facts) {
   facts.awaits_reports = facts.awaits_former = false;
   facts.unheard.clear();
   facts.own_unheard.clear();
-  if (facts.present.plan || facts.is_present_good() || facts.written_ago <= uptime) return;
+  if (facts.present.plan || facts.is_present_good() || !facts.may_predate_start) return;
   const auto has_reported = [&](const std::string& name) { return facts.member(name).is_known(); };
   facts.unheard = missed_members(context, facts);
   std::erase_if(facts.unheard, [&](const std::string& name) { return was_bystander(context, facts, name); });
@@ -261,6 +259,8 @@ void weigh_losses(const Context& context, Facts& facts) {
 }
 
 }  // namespace
+
+Duration uptime_of(const Context& context) { return context.now.steady - context.members.self_row().status_since; }
 
 bool is_seen(const table::MemberTable& members, MemberId id) {
   return members.row(id).verdict == table::Verdict::alive && !members.is_unreachable(id);

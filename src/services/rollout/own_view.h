@@ -14,6 +14,8 @@ using component::Context;
 bool is_seen(const table::MemberTable& members, MemberId id);
 bool is_seen(const table::MemberTable& members, const std::string& name);
 
+Duration uptime_of(const Context& context);
+
 // Keeps the facts about whom this node misses, such as Facts::is_in_minority, knows_fleet and unheard.
 class OwnView {
  public:

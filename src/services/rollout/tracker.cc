@@ -91,6 +91,13 @@ void Tracker::on_key(const Context& context, const std::string& key) {
   note_change(context);
 }
 
+// A write that is dated after its arrival comes from a clock that is ahead. Unless this node has watched the prefix
+// without it for a while, it may be of any age.
+bool Tracker::may_be_older_than_dated(const Context& context, const KvVersion& write) const {
+  constexpr Duration kUsualSkew = std::chrono::seconds(1);
+  return write.written() > context.now.wall + kUsualSkew && (!has_read_values_ || uptime_of(context) < kReportWait);
+}
+
 void Tracker::read_values(const Context& context) {
   const Time now = context.now.steady;
   if (std::exchange(has_new_values_, false)) {
@@ -98,6 +105,8 @@ void Tracker::read_values(const Context& context) {
     const std::string version = values.version();
     if (facts_.present.version != version) version_since_ = now;
     facts_.present.version = version;
+    if (written_ != values.latest) is_date_in_doubt_ = may_be_older_than_dated(context, values.latest);
+    has_read_values_ = true;
     written_ = values.latest;
     limit_error_ = values.error;
   }
@@ -106,6 +115,7 @@ void Tracker::read_values(const Context& context) {
   facts_.version_age = now - version_since_;
   facts_.written_ago =
       std::clamp<WallTime::duration>(context.now.wall - written_.written(), {}, std::chrono::hours(24));
+  facts_.may_predate_start = is_date_in_doubt_ || facts_.written_ago > uptime_of(context);
   facts_.records_age = now - records_since_;
   facts_.blocked_by = limit_error_.empty() ? Rollout::Cause::none : Rollout::Cause::too_large;
   facts_.blocked_reason = limit_error_;

@@ -54,6 +54,7 @@ class Tracker {
   void review(Context& context);
   void judge_again(const Context& context);
   bool is_halt_unsaved() const;
+  bool may_be_older_than_dated(const Context& context, const KvVersion& write) const;
   void read_values(const Context& context);
   std::string why_incomplete(const Context& context) const;
   void note_duty(Time now);
@@ -79,7 +80,9 @@ class Tracker {
   bool has_new_copy_ = true;
   std::string copy_version_;
   std::string limit_error_;
-  KvVersion written_;  // the latest value
+  KvVersion written_;              // the latest value
+  bool is_date_in_doubt_ = false;  // of that write
+  bool has_read_values_ = false;
   Time version_since_{};
   Time records_since_{};
   std::string duty_;  // identifies the record that is due

@@ -300,6 +300,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {2714010, "a burst of led names displaced an ended epoch, and the one before it came back"},
       {2714829, "the seed had left for good, and nothing led an ephemeral member back to the cluster"},
       {2743716, "two members refused each other's comparisons, and each failure made the other ask again at once"},
+      {2748683,
+       "the writer's clock was ahead, so a member that returned took the version for one that nobody had tried"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)
