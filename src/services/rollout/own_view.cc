@@ -25,6 +25,17 @@ std::vector<std::string> missed_members(const Context& context, const Facts& fac
   return names;
 }
 
+// The table has this member from the peers that this node has saved, and nobody has said more about it.
+bool is_only_saved(const Context& context, const std::string& name) {
+  return context.members.row(context.members.find(name)).incarnation == 0;
+}
+
+// The saved peers still have members that left while this node was down.
+bool has_left_unseen(const Context& context, const Facts& facts, const FormerParticipants& former,
+                     const std::string& name) {
+  return is_only_saved(context, name) && former.has_left_lately(name) && !facts.former.contains(name);
+}
+
 // A node that has restarted with its data directory knows whom it misses. So does a new one that lost the members
 // of its cluster soon after its join. If it has no records, it may only have been too late to get them.
 bool knows_whom_it_misses(const Context& context, const Facts& facts) {
@@ -151,8 +162,8 @@ bool misses_writer(const Context& context, const Facts& facts) {
 // Only this node's saved peers have that member. Neither a running participant nor the last plan knows of a sync
 // there.
 bool was_bystander(const Context& context, const Facts& facts, const std::string& name) {
-  const bool is_only_saved = context.members.row(context.members.find(name)).incarnation == 0;
-  if (!is_only_saved || !facts.has_census || !facts.has_saved_list || facts.former.contains(name)) return false;
+  if (!is_only_saved(context, name) || !facts.has_census || !facts.has_saved_list || facts.former.contains(name))
+    return false;
   const auto& plan = facts.good.plan;
   return !plan ||
          (std::ranges::count(plan->order, name) == 0 && !plan->absent.contains(name) && !plan->gone.contains(name));
@@ -160,7 +171,7 @@ bool was_bystander(const Context& context, const Facts& facts, const std::string
 
 // Members that have shut down do not count towards the share. So the others may have had a plan of their own, which
 // the returning ones would repeat with a second first stage.
-void find_unheard_members(const Context& context, Facts& facts) {
+void find_unheard_members(const Context& context, const FormerParticipants& former, Facts& facts) {
   const table::MemberTable& members = context.members;
   const Duration uptime = uptime_of(context);
   facts.awaits_reports = facts.awaits_former = false;
@@ -169,7 +180,9 @@ void find_unheard_members(const Context& context, Facts& facts) {
   if (facts.present.plan || facts.is_present_good() || !facts.may_predate_start) return;
   const auto has_reported = [&](const std::string& name) { return facts.member(name).is_known(); };
   facts.unheard = missed_members(context, facts);
-  std::erase_if(facts.unheard, [&](const std::string& name) { return was_bystander(context, facts, name); });
+  std::erase_if(facts.unheard, [&](const std::string& name) {
+    return was_bystander(context, facts, name) || has_left_unseen(context, facts, former, name);
+  });
   facts.awaits_former = members.arrival().missed > 0;
   // The table gets no row for a saved member that is ephemeral.
   if (facts.has_saved_list && !facts.awaits_former) {
@@ -204,8 +217,8 @@ bool was_left_alone(const Context& context, const Facts& facts) {
   const table::MemberTable& members = context.members;
   for (const MemberId id : members.order()) {
     const table::Row& row = members.row(id);
-    const bool is_only_saved = row.incarnation == 0;
-    if (is_seen(members, id) || is_only_saved || is_followed(facts.member(std::string(members.name(id))))) continue;
+    const std::string name(members.name(id));
+    if (is_seen(members, id) || is_only_saved(context, name) || is_followed(facts.member(name))) continue;
     // A member that has shut down is declared failed much later, so its time says nothing.
     if (!members.has_said_farewell(id))
       note(table::is_leaving_or_left(row) && !is_only_forgotten(members, id),
@@ -284,10 +297,8 @@ void OwnView::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
   if (knows_fleet_) return;
   facts.missed = missed_members(context, facts);
   std::erase_if(facts.missed, [&](const std::string& name) {
-    // The saved peers still have members that left while this node was down.
-    const bool is_only_saved = context.members.row(context.members.find(name)).incarnation == 0;
-    const bool has_left = is_only_saved && former_->has_left_lately(name);
-    return (facts.has_whole_saved_list || has_left) && !facts.former.contains(name);
+    return (facts.has_whole_saved_list && !facts.former.contains(name)) ||
+           has_left_unseen(context, facts, *former_, name);
   });
   facts.may_have_outdated_plan = may_follow_outdated_plan(context, facts) && !has_new_orders(facts);
   facts.misses_members =
@@ -303,7 +314,7 @@ void OwnView::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
 void OwnView::refresh(const Context& context, Facts& facts) {
   weigh_losses(context, facts);
   judge_knowledge_of_fleet(context, facts);
-  find_unheard_members(context, facts);
+  find_unheard_members(context, *former_, facts);
   // When a partition ends, the members are back before their reports. A plan would then have only this node.
   if (facts.misses_members && !facts.missed.empty()) reports_due_ = context.after(kReportWait);
   if (context.now.steady < reports_due_ && may_lack_reports(context, facts)) facts.awaits_reports = true;

@@ -79,6 +79,7 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {96217, "the last stage died unheard, and new machines took its places"},
       {17645, "the seed had left for good, and two ephemeral members had forgotten each other"},
       {24871, "the same, after each had rolled out its own version"},
+      {214235, "a restarted member waited for one that had left in order while it was down"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
