@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 #include <tuple>
 
 namespace hearsay::services::rollout {
@@ -21,6 +22,7 @@ class Revision {
   Revision(const Facts& facts, const Queue& queue) : facts_(facts), queue_(queue) {}
 
   Plan make() {
+    remember_stage_before_restarts();
     std::set<std::string> dropped;
     std::size_t invited = plan_.invited;
     std::size_t invited_dropped = 0;
@@ -45,6 +47,23 @@ class Revision {
   }
 
  private:
+  // A member that has passed waits for another turn after a restart, so the rollout returns to an earlier stage. It
+  // has also forgotten who had begun the later one, and those may have died of the version.
+  void remember_stage_before_restarts() {
+    const auto has_ever_passed = [this](const std::string& name) {
+      const Participant& member = facts_.member(name);
+      return member.phase_in(trial_) == Phase::passed ||
+             (member.report.trial == trial_ && member.report.passed == plan_.version);
+    };
+    const auto ever_passed = static_cast<std::size_t>(std::ranges::count_if(queue_.order, has_ever_passed));
+    if (ever_passed == queue_.passed) return;
+    const std::size_t once_open = queue_.ends[queue_.stage_at(ever_passed) - 1];
+    const auto is_up = [this](const std::string& name) { return facts_.member(name).is_up(); };
+    // Only when it matters, because each revision is a write.
+    if (!std::ranges::all_of(std::span(queue_.order).first(once_open), is_up))
+      plan_.invited = std::max(plan_.invited, static_cast<std::uint32_t>(once_open));
+  }
+
   // Without its report, this node cannot tell whether the member had begun, so it gives it the time to go back.
   bool has_departed_unseen(const std::string& name) const {
     const Participant& member = facts_.member(name);

@@ -141,8 +141,8 @@ struct Plan {
   std::set<std::string> absent{};       // they have lost their place, but still count towards the share
   std::set<std::string> gone{};         // they have ended in order, or the version is not for them
   std::set<std::string> interrupted{};  // they ended during their trial, before any had passed
-  std::uint32_t invited = 0;      // this many at its head had their turn before one that had passed was dropped
-  std::uint64_t began_ms = 0;     // when it was first written, if it was written again
+  std::uint32_t invited = 0;   // this many at its head had their turn before one that had passed left or restarted
+  std::uint64_t began_ms = 0;  // when it was first written, if it was written again
   std::set<std::string> added{};  // the first edition lacked them, and they came before any member had passed
   std::map<std::string, std::uint64_t> started{};  // Report::started of those in `order`
   // An operator has taken them out, or new machines have replaced them. A node that has missed that must not list

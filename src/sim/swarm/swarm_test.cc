@@ -80,6 +80,7 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {17645, "the seed had left for good, and two ephemeral members had forgotten each other"},
       {24871, "the same, after each had rolled out its own version"},
       {214235, "a restarted member waited for one that had left in order while it was down"},
+      {213365, "a member that had passed restarted, and forgot that the second stage had begun"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
