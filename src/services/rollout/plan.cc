@@ -178,6 +178,7 @@ class Revision {
       if (!member.may_be_up() && !plan_.removed.contains(name)) plan_.absent.insert(name);
       if (!member.is_up() || !(has_room || is_trying(member.phase_in(trial_)))) continue;
       append_member(plan_, name, member);
+      if (member.report.is_resumed() && !plan_.absent.contains(name)) plan_.returned.insert(name);
       plan_.absent.erase(name);
       plan_.gone.erase(name);
       plan_.removed.erase(name);

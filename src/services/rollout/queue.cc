@@ -19,6 +19,13 @@ std::size_t progress_rank(Phase phase) {
   return phase == Phase::waiting ? 3 : 1;
 }
 
+// Those that count by this plan, with or without a place.
+std::set<std::string> listed_members(const Plan& plan) {
+  std::set<std::string> names = plan.absent;
+  names.insert(plan.order.begin(), plan.order.end());
+  return names;
+}
+
 void count_former_participants(Queue& queue, const Facts& facts, const Run& run) {
   if (facts.former.empty()) return;
   std::set<std::string> counted(queue.counted.begin(), queue.counted.end());
@@ -52,8 +59,12 @@ void find_steady_members(Queue& queue, const Facts& facts) {
   const std::string trial = facts.present.trial();
   const auto is_trying_it = [&](const std::string& name) { return is_trying(facts.member(name).phase_in(trial)); };
   if (std::ranges::any_of(queue.order, is_trying_it)) return;
+  const std::set<std::string> listed = listed_members(facts.present.plan.value());
   const auto is_steady = [&](const std::string& name) {
-    return !facts.member(name).is_up() || !has_returned(facts, name);
+    const Participant& member = facts.member(name);
+    // It had shut down, so it does not count for those that have not seen it return.
+    const bool is_back_from_shutdown = member.report.is_resumed() && !listed.contains(name);
+    return !member.is_up() || !(is_back_from_shutdown || has_returned(facts, name));
   };
   std::ranges::copy_if(queue.counted, std::back_inserter(queue.steady), is_steady);
 }
@@ -186,11 +197,8 @@ Queue late_queue(const Facts& facts) {
   }
   postpone_excluded_members(queue, facts);
   count_former_participants(queue, facts, run);
-  if (run.plan && !queue.order.empty()) {
-    std::set<std::string> in_plan = run.plan->absent;
-    in_plan.insert(run.plan->order.begin(), run.plan->order.end());
-    std::ranges::set_intersection(queue.counted, in_plan, std::back_inserter(queue.steady));
-  }
+  if (run.plan && !queue.order.empty())
+    std::ranges::set_intersection(queue.counted, listed_members(*run.plan), std::back_inserter(queue.steady));
   // One that cannot begin yet must not hold up the others.
   std::stable_partition(queue.order.begin(), queue.order.end(),
                         [&](const std::string& name) { return !facts.member(name).report.is_held_up; });

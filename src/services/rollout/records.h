@@ -148,7 +148,7 @@ struct Plan {
   // An operator has taken them out, or new machines have replaced them. A node that has missed that must not list
   // them as absent again, or two nodes would revise the plan in turn for ever.
   std::set<std::string> removed{};
-  std::set<std::string> returned{};  // `started` has a later run of these than it had at first
+  std::set<std::string> returned{};  // these have restarted, or come back from a shutdown, since the first edition
   // These runs of members in `order` or `absent` have ended in order, says their last witness as it ends.
   std::map<std::string, std::uint64_t> ended{};
   bool operator==(const Plan&) const = default;
