@@ -53,8 +53,8 @@ void Narrowing::begin(Context& context, const std::string& member, wire::ComingR
   // Another machine may have the name by now.
   const bool has_key = is_up && (context.keys == nullptr || context.key_of(id) == key);
   if (!has_key || trust::allows_keys_of(coming.role, present.role)) return carry_out(context);
-  fetches_.push_back({std::move(carry_out), key, present.name, members.address(id), present.role, std::move(coming),
-                      context.after(kFetchBeforeNarrowingMax)});
+  fetches_.push_back(
+      {std::move(carry_out), key, present.name, members.address(id), present.role, std::move(coming)});
   due_ = context.now.steady;
 }
 
@@ -68,6 +68,8 @@ void Narrowing::on_time(Context& context, ServiceRegistry& services) {
 }
 
 bool Narrowing::advance(Context& context, ServiceRegistry& services, Fetch& fetch) {
+  // The time in the queue does not count, or a member that hangs would cost those behind it their writes.
+  fetch.until = std::min(fetch.until, context.after(kFetchBeforeNarrowingMax));
   if (context.now.steady >= fetch.until) return true;
   const auto is_comparing = [&] {
     return answer_in<kv::IsComparingWith>(services.read(kv::IsComparingWith{fetch.member}, context.now.steady));

@@ -48,7 +48,7 @@ class Narrowing {
     Address address;
     MemberRole present_role;
     wire::ComingRole coming;
-    Time until{};
+    Time until = kNever;  // set when its turn comes
     Step step = Step::tell_role;
     StreamId stream{};
   };

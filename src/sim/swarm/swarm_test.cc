@@ -82,6 +82,7 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {214235, "a restarted member waited for one that had left in order while it was down"},
       {213365, "a member that had passed restarted, and forgot that the second stage had begun"},
       {217234, "a member that was back from a shutdown vouched for a plan that it had never seen"},
+      {213318, "a narrowing had used up its time in the queue, and the member lost a write"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)

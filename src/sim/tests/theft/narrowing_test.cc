@@ -5,6 +5,7 @@
 
 #include "hearsay/kv.h"
 #include "hearsay/rollouts.h"
+#include "services/identity/narrowing.h"
 #include "sim/tests/theft/identity_cluster.h"
 
 namespace hearsay::narrowing_test {
@@ -28,8 +29,11 @@ class NarrowedWriter : public sim::IdentityCluster {
   // Gives the command in the middle of a stream of writes to both prefixes.
   template <class Command>
   void write_during(Place place, Command command) {
+    write_around([&] { cluster.command(place, Ask(CommandId{}, command)); });
+  }
+  void write_around(const std::function<void()>& action) {
     for (std::uint64_t number = 0; number < kWrites; ++number) {
-      if (number == kWrites / 4) cluster.command(place, Ask(CommandId{}, command));
+      if (number == kWrites / 4) action();
       cluster.command(kWriter, Ask(CommandId{kFirstCommand + number}, WriteKv{{key_of(number), "1"}}));
       cluster.run_for(2ms);
     }
@@ -73,6 +77,19 @@ TEST_P(NarrowedWriter, loses_no_acknowledged_write_and_keeps_writing_its_other_k
 
 TEST_P(NarrowedWriter, loses_no_acknowledged_write_when_it_is_revoked) {
   write_during(0, Revoke{"n1"});
+  EXPECT_GT(acknowledged.size(), 0u);
+  EXPECT_EQ(valid_at(2), "n0n2");
+}
+
+TEST_P(NarrowedWriter, loses_no_acknowledged_write_behind_the_revocation_of_a_member_that_hangs) {
+  constexpr Place kHung = 3;
+  add(ask(0, Invite{"n3", {"both", {"kv:lost/*"}}}).text);
+  cluster.run_for(10s);
+  cluster.power_off(kHung);
+  cluster.command(0, Ask(CommandId{}, Revoke{"n3"}));
+  cluster.command(0, Ask(CommandId{}, Revoke{"n1"}));
+  cluster.run_for(services::identity::kFetchBeforeNarrowingMax - 100ms);
+  write_around([] {});
   EXPECT_GT(acknowledged.size(), 0u);
   EXPECT_EQ(valid_at(2), "n0n2");
 }
