@@ -113,10 +113,12 @@ void Narrowing::on_stream_end(StreamId stream) { on_answer(stream, {}); }
 
 void Narrowing::on_request(Context& context, ServiceRegistry& services, const component::Origin& origin,
                            const wire::ComingRole& coming) {
-  // Without a signature, only a member that could overwrite these keys anyway may stop their writes.
-  if (origin.sender != nullptr && context.keys != nullptr &&
-      (trust::allows_all_keys(origin.sender->role) || is_signed_by_owner(*context.keys, coming)))
-    services.on_command(context, Ask(CommandId{}, kv::ExpectRole{coming.role}));
+  // Without a signature, only a member that could overwrite these keys anyway may stop their writes. That is any
+  // member until this node has heard that identities are required, which may have happened a moment ago.
+  const bool may_stop_writes =
+      context.keys == nullptr || (origin.sender != nullptr && (trust::allows_all_keys(origin.sender->role) ||
+                                                               is_signed_by_owner(*context.keys, coming)));
+  if (may_stop_writes) services.on_command(context, Ask(CommandId{}, kv::ExpectRole{coming.role}));
   const kv::IsSavingForbiddenWrites question;
   send_answer(
       context, origin.stream,
