@@ -220,9 +220,11 @@ bool was_left_alone(const Context& context, const Facts& facts) {
     const std::string name(members.name(id));
     if (is_seen(members, id) || is_only_saved(context, name) || is_followed(facts.member(name))) continue;
     // A member that has shut down is declared failed much later, so its time says nothing.
-    if (!members.has_said_farewell(id))
-      note(table::is_leaving_or_left(row) && !is_only_forgotten(members, id),
-           context.now.steady - row.status_since);
+    if (members.has_said_farewell(id)) continue;
+    const bool has_left = table::is_leaving_or_left(row) && !is_only_forgotten(members, id);
+    // One that this node has never heard may have shut down before this node came, which a join does not reveal.
+    const bool may_predate_start = !has_left && row.last_contact == Time{};
+    note(has_left, may_predate_start ? uptime_of(context) : context.now.steady - row.status_since);
   }
   return since_departure <= since_loss;
 }

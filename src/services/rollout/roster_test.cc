@@ -192,7 +192,10 @@ TEST_F(RolloutRosterInTrial, a_node_is_cut_off_only_if_its_last_peer_has_fallen_
   hear(table::DeadClaim{"n2", Incarnation{1}, "n3"});
   EXPECT_FALSE(is_cut_off_after(table::DeadClaim{"n3", Incarnation{1}, "n3"}));
   add(4);
-  EXPECT_TRUE(is_cut_off_after(table::DeadClaim{"n4", Incarnation{1}, "self"}));
+  EXPECT_FALSE(is_cut_off_after(table::DeadClaim{"n4", Incarnation{1}, "self"})) << "it has never heard n4";
+  add(5);
+  table->heard_from(table->find("n5"), steady);
+  EXPECT_TRUE(is_cut_off_after(table::DeadClaim{"n5", Incarnation{1}, "self"}));
 }
 
 TEST_F(RolloutRosterInTrial, an_end_in_the_plan_frees_the_place_unless_the_member_returns) {

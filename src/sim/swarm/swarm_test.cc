@@ -84,6 +84,7 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {217234, "a member that was back from a shutdown vouched for a plan that it had never seen"},
       {213318, "a narrowing had used up its time in the queue, and the member lost a write"},
       {206862, "a member was narrowed before it had heard that identities are required"},
+      {230002, "a newcomer was left alone, and took a member that had shut down before its join for a cut"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
