@@ -75,7 +75,7 @@ struct Facts {
   Run present{};                      // of the values under the prefix
   Run good{};                         // of the last version that has passed all stages
   std::set<std::string> once_good{};  // the versions in the history that have passed all stages
-  bool has_ended_run = false;         // the history has one besides the present one, done or halted
+  bool has_other_run = false;         // the history has one besides the present one, even if it never ended
   Duration version_age{};
   Duration written_ago{};          // by wall clocks, so it may only make a decision more careful
   std::string writer{};            // of the latest value

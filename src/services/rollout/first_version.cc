@@ -33,7 +33,7 @@ bool is_present_first(const Facts& facts) {
     return member.second.report.is_new && member.second.report.trial == trial;
   });
   // The members that had an earlier version may all be gone, and then only its record tells.
-  if (!has_begun_as_first && (facts.has_ended_run || may_miss_earlier_version(facts))) return false;
+  if (!has_begun_as_first && (facts.has_other_run || may_miss_earlier_version(facts))) return false;
   const auto has_past = [&](const auto& member) {
     const Report& report = member.second.report;
     // Release 0.4 names a trial as soon as any other member does.

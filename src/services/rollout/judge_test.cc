@@ -332,7 +332,7 @@ TEST_F(RolloutJudge, a_version_is_not_the_first_if_the_history_has_a_halted_one)
   facts.good = {};
   facts.present = first_run_of("new");
   facts.members = {{"a", {.presence = Presence::up, .report = {.prefix = "web/", .format = kReportFormat}}}};
-  facts.has_ended_run = true;
+  facts.has_other_run = true;
   EXPECT_FALSE(is_present_first(facts));
 }
 

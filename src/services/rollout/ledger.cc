@@ -216,14 +216,23 @@ std::set<std::string> Ledger::trials_of_other_runs(const Run& run, const KvVersi
   return trials;
 }
 
+// A run that was replaced before its end has only a plan, and a first version that was halted has only an end.
+bool Ledger::has_run_besides(const Run& run) const {
+  for (const std::string& folder : {key("plan/"), key("end/")}) {
+    for (const KvEntry& entry : read(ListKv{.prefix = folder, .most = 2, .values = false})) {
+      if (entry.key != folder + run.id) return true;
+    }
+  }
+  return false;
+}
+
 void Ledger::read_records(Facts& facts, const KvVersion& written) const {
   const GoodVersion good = record<GoodVersion>("last").value_or(GoodVersion{});
   facts.good = {good.version, good.run};
   facts.present.id = id_of({facts.present.version, good.run});
   facts.once_good.clear();
-  facts.has_ended_run = false;
+  facts.has_other_run = has_run_besides(facts.present);
   for (const KvEntry& entry : read(ListKv{key("end/")})) {
-    if (entry.key != key("end/" + facts.present.id)) facts.has_ended_run = true;
     if (const End end = decode<End>(entry.value); end.failure.empty()) facts.once_good.insert(end.version);
   }
   for (Run* run : {&facts.good, &facts.present}) {
