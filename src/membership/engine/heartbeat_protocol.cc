@@ -225,7 +225,7 @@ std::optional<std::string> HeartbeatProtocol::on_answer(Context& context, const 
   if (own != heard->entries.end() && own->generation.value != 0 &&
       own->generation < context.config.first_incarnation) {
     const auto is_failed = [&](std::string_view name) { return std::ranges::count(heard->failed, name) > 0; };
-    former_.keep_only(is_failed);
+    former_.keep_only(context, is_failed);
     former_.fail_now(context, is_failed);
   }
   catch_up_.on_answer(origin.stream);

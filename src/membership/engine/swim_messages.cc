@@ -180,7 +180,7 @@ void SwimProtocol::compare_memories(Context& context, const wire::PushPull& tabl
   const bool remembers_us = own == table.nodes.end() ? is_listed(context.config.name)
                                                      : own->incarnation < context.config.first_incarnation;
   if (!remembers_us) return;
-  former_.keep_only([&](std::string_view name) {
+  former_.keep_only(context, [&](std::string_view name) {
     return is_listed(name) && std::ranges::find(serf->left_members, name) == serf->left_members.end();
   });
   former_.fail_now(context, [&](std::string_view name) {

@@ -32,11 +32,10 @@ void add_former(Context& context, const Now& started, const FormerMember& former
 
 void Former::start(const Context& context) {
   started_ = context.now;
-  std::erase_if(missed_, [&](const FormerMember& former) {
+  stop_missing(context, [&](const FormerMember& former) {
     return former.name == context.config.name ||
            down_for(context, started_, former) >= context.config.serf.forget_after;
   });
-  context.members.arrival().missed = missed_.size();
   if (missed_.empty()) return;
   alone_ = context.after(kFindWithin);
   due_ = context.after(std::max<Duration>(kFindWithin, context.config.crash.pause_max));
@@ -44,9 +43,8 @@ void Former::start(const Context& context) {
 
 void Former::on_outcome(const Context& context, const Outcome& outcome) {
   if (missed_.empty() || !outcome.accepted() || !context.members.contains(outcome.member)) return;
-  std::erase_if(missed_,
-                [&](const FormerMember& former) { return former.name == context.members.name(outcome.member); });
-  context.members.arrival().missed = missed_.size();
+  stop_missing(context,
+               [&](const FormerMember& former) { return former.name == context.members.name(outcome.member); });
 }
 
 void Former::on_datagram(Context& context, const Address& from) {
@@ -68,7 +66,7 @@ void Former::on_time(Context& context) {
   }
   if (context.now.steady < due_) return;
   due_ = kNever;
-  fail(context, std::exchange(missed_, {}));
+  fail_now(context, [](std::string_view) { return true; });
 }
 
 void Former::list_far_members(Context& context) {
@@ -77,12 +75,11 @@ void Former::list_far_members(Context& context) {
     if (is_far(former) && !context.members.zones().has(component::zone_tags_in(former.meta).zone))
       far_.push_back(former);
   }
-  if (std::erase_if(missed_, is_far) == 0) return;
+  if (stop_missing(context, is_far) == 0) return;
   for (const FormerMember& former : far_) add_former(context, started_, former, table::Claim::Kind::remembered);
 }
 
 void Former::fail(Context& context, std::vector<FormerMember> gone) {
-  context.members.arrival().missed = missed_.size();
   failed_ = std::move(gone);
   std::erase_if(failed_, is_far);
   for (const FormerMember& former : failed_) add_former(context, started_, former, table::Claim::Kind::missed);

@@ -39,11 +39,11 @@ class Former {
 
   // A peer that remembers our previous run has told all it knows. We miss only the members that it knows, too.
   template <class IsKnown>
-  void keep_only(IsKnown is_known) {
-    std::erase_if(missed_, [&](const FormerMember& former) { return !is_known(std::string_view(former.name)); });
+  void keep_only(const component::Context& context, IsKnown is_known) {
+    stop_missing(context, [&](const FormerMember& former) { return !is_known(std::string_view(former.name)); });
   }
   void drop_pruned(const component::Context& context) {
-    keep_only([&](std::string_view name) { return !context.members.prunes().time_of(name); });
+    keep_only(context, [&](std::string_view name) { return !context.members.prunes().time_of(name); });
   }
   // A peer has found these members failed, so there is no need to wait.
   template <class IsFailed>
@@ -53,7 +53,7 @@ class Former {
       if (is_failed(std::string_view(former.name))) gone.push_back(former);
     }
     if (gone.empty()) return;
-    std::erase_if(missed_, [&](const FormerMember& former) { return is_failed(std::string_view(former.name)); });
+    stop_missing(context, [&](const FormerMember& former) { return is_failed(std::string_view(former.name)); });
     fail(context, std::move(gone));
   }
   // Stops waiting for the members of other zones.
@@ -70,6 +70,13 @@ class Former {
   }
 
  private:
+  // The only way to shorten the list, because services wait until its published length is zero.
+  template <class IsSettled>
+  std::size_t stop_missing(const component::Context& context, IsSettled is_settled) {
+    const std::size_t settled = std::erase_if(missed_, is_settled);
+    context.members.arrival().missed = missed_.size();
+    return settled;
+  }
   void fail(component::Context& context, std::vector<FormerMember> gone);
 
   std::vector<FormerMember> missed_;
