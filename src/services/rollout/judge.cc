@@ -249,13 +249,23 @@ class Judge {
     });
     if (run_.orders.is_at_once || (has_share && !is_in_doubt))
       verdict_.may_begin = {queue_.order.begin(), open_end};
-    if (has_share && queue_.begun > 0) name_stage();
+    if (has_share && queue_.begun > 0 && !is_announced_by_outsider()) name_stage();
     const bool follows_the_plan = !is_late_ && queue_.stage() > 1;
     if (follows_the_plan && needs_witness()) ask_witness();
     verdict_.is_confirmed =
         run_.orders.is_at_once || (queue_.begun <= queue_.open() && (follows_the_plan || is_stage_confirmed()));
     if (!verdict_.is_confirmed && !verdict_.stage_id.empty()) list_missing_confirmations();
     has_share ? describe_stage({queue_.order.begin(), open_end}) : describe_missing_share();
+  }
+
+  // That member follows another edition of the plan. It either withdraws soon, or has died of the version.
+  bool is_announced_by_outsider() const {
+    const auto has_announced = [this](const std::string& name) {
+      const Participant& member = facts_.member(name);
+      return member.is_up() && member.phase_in(trial_) == Phase::announced;
+    };
+    return !is_late_ && std::ranges::count_if(queue_.counted, has_announced) >
+                            std::ranges::count_if(queue_.order, has_announced);
   }
 
   void name_stage() {
@@ -296,7 +306,18 @@ class Judge {
 
   // Two different views of a stage cannot both have a majority. If exactly half of the members are up, all must
   // agree, and the writer must be on their side.
-  bool is_stage_confirmed() const { return is_confirmed_by(queue_.counted) && is_confirmed_by(queue_.steady); }
+  bool is_stage_confirmed() const {
+    return is_confirmed_by(queue_.counted) && is_confirmed_by(queue_.steady) && !awaits_returning_member();
+  }
+
+  // If nobody was there all along, a member that has just returned may be the only one that knows of others.
+  bool awaits_returning_member() const {
+    return queue_.steady.empty() && std::ranges::any_of(queue_.counted, [this](const std::string& name) {
+             const Participant& member = facts_.member(name);
+             return member.is_up() && member.report.is_resumed() && member.reporting_for < kReportWait &&
+                    !confirms_stage(member);
+           });
+  }
 
   bool confirms_stage(const Participant& member) const {
     return member.report.format < kReportFormat ||

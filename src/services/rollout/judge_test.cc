@@ -102,6 +102,35 @@ TEST_F(RolloutJudge, a_member_that_has_shut_down_and_returned_gives_no_side_of_a
   EXPECT_EQ(allowed(), "a");
 }
 
+TEST_F(RolloutJudge, new_machines_do_not_vouch_for_the_time_in_which_others_were_shut_down) {
+  facts.present.plan->added = {"e", "f"};
+  set("d", Presence::unsure);
+  EXPECT_EQ(allowed(), "a");
+  facts.present.plan->returned = {"a", "b", "c"};
+  EXPECT_EQ(allowed(), "") << "d may have continued alone";
+  set("d", Presence::up);
+  EXPECT_EQ(allowed(), "a");
+}
+
+TEST_F(RolloutJudge, after_a_restart_of_all_the_first_stage_waits_a_while_for_the_last_one_to_confirm_it) {
+  facts.present.plan->returned = {"a", "b", "c", "d", "e", "f"};
+  Participant& last = facts.members.at("f");
+  last.report.resumed_from = 1;
+  set("a", Phase::announced);
+  confirm("abcde");
+  EXPECT_FALSE(verdict().is_confirmed);
+  last.reporting_for = kReportWait;
+  EXPECT_TRUE(verdict().is_confirmed);
+}
+
+TEST_F(RolloutJudge, a_node_confirms_no_stage_while_a_member_outside_its_plan_has_announced_a_turn) {
+  facts.present.plan->order.pop_back();
+  set("a", Phase::announced);
+  EXPECT_NE(verdict().stage_id, "");
+  set("f", Phase::announced);
+  EXPECT_EQ(verdict().stage_id, "");
+}
+
 TEST_F(RolloutJudge, a_late_member_waits_for_an_excluded_one_that_is_in_its_trial) {
   finish("abcd");
   Report& excluded = facts.members.at("f").report;

@@ -59,12 +59,19 @@ void find_steady_members(Queue& queue, const Facts& facts) {
   const std::string trial = facts.present.trial();
   const auto is_trying_it = [&](const std::string& name) { return is_trying(facts.member(name).phase_in(trial)); };
   if (std::ranges::any_of(queue.order, is_trying_it)) return;
-  const std::set<std::string> listed = listed_members(facts.present.plan.value());
-  const auto is_steady = [&](const std::string& name) {
+  const Plan& plan = facts.present.plan.value();
+  const std::set<std::string> listed = listed_members(plan);
+  const auto is_back = [&](const std::string& name) {
     const Participant& member = facts.member(name);
     // It had shut down, so it does not count for those that have not seen it return.
     const bool is_back_from_shutdown = member.report.is_resumed() && !listed.contains(name);
-    return !member.is_up() || !(is_back_from_shutdown || has_returned(facts, name));
+    return member.is_up() && (is_back_from_shutdown || has_returned(facts, name));
+  };
+  const bool is_any_back = std::ranges::any_of(queue.counted, is_back);
+  const auto is_steady = [&](const std::string& name) {
+    // Those that ran while others were shut down may never have heard of it, so it cannot vouch for that time.
+    const bool is_newcomer = plan.added.contains(name) || !listed.contains(name);
+    return !is_back(name) && !(is_any_back && is_newcomer && facts.member(name).is_up());
   };
   std::ranges::copy_if(queue.counted, std::back_inserter(queue.steady), is_steady);
 }

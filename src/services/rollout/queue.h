@@ -25,8 +25,9 @@ struct Queue {
   // Enough are up. Of two equal halves, that is only the one with the version's writer.
   bool has_share = false;
   // Those of `counted` that were there all along: for late members those that the version's plan has, and before
-  // the first stage those that have not restarted since the plan was made. They need the share among themselves as
-  // well, because members that return on one side of a partition no longer count on the other.
+  // the first stage those that have not restarted since the plan was made (nor joined, if any has). They need the
+  // share among themselves as well, because members that return on one side of a partition no longer count on the
+  // other.
   std::vector<std::string> steady{};
 
   // From 1.
