@@ -223,8 +223,8 @@ bool was_left_alone(const Context& context, const Facts& facts) {
     if (members.has_said_farewell(id)) continue;
     const bool has_left = table::is_leaving_or_left(row) && !is_only_forgotten(members, id);
     // One that this node has never heard may have shut down before this node came, which a join does not reveal.
-    const bool may_predate_start = !has_left && row.last_contact == Time{};
-    note(has_left, may_predate_start ? uptime_of(context) : context.now.steady - row.status_since);
+    const bool is_lost_unheard = !has_left && row.last_contact == Time{};
+    note(has_left, is_lost_unheard ? uptime_of(context) : context.now.steady - row.status_since);
   }
   return since_departure <= since_loss;
 }
