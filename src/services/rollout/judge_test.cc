@@ -409,6 +409,20 @@ TEST_F(RolloutJudge, a_member_that_shut_down_in_its_trial_is_not_counted_again_w
   EXPECT_TRUE(verdict().rollout.line().starts_with("stage 1 of 1: stopping"));
 }
 
+TEST_F(RolloutJudge, shutdowns_during_trials_are_allowed_as_far_as_other_members_end_too) {
+  Plan& plan = facts.present.plan.value();
+  plan.gone = plan.interrupted = {"x", "y", "z"};
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+  plan.gone.insert({"v", "w"});
+  EXPECT_NE(verdict().due, Verdict::Due::halt);
+  for (const char* name : {"v", "w"}) facts.members[name].report.excluded = "new";
+  EXPECT_EQ(verdict().due, Verdict::Due::halt) << "the version is only not for them";
+  plan.returned = {"e", "f"};
+  EXPECT_NE(verdict().due, Verdict::Due::halt);
+  plan.interrupted.insert("u");
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
 TEST_F(RolloutJudge, half_of_the_members_begin_only_once_the_writer_is_known_to_be_on_their_side) {
   set("def", Presence::unsure);
   set("a", Phase::announced);

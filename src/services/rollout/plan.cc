@@ -260,6 +260,23 @@ Plan plan_with_ends(const Facts& facts, const EndsByName& ends) {
   return plan;
 }
 
+// Two stages' worth may be bad luck. A scale-in or a rolling restart hits more, but it also ends members that never
+// had the version. So each eighth of the fleet that has ended like that allows another stage's worth.
+std::size_t shutdowns_allowed(const Facts& facts, const Queue& queue) {
+  const Plan& plan = facts.present.plan.value();
+  std::set<std::string> fleet = plan.gone;
+  fleet.insert(plan.order.begin(), plan.order.end());
+  fleet.insert(plan.absent.begin(), plan.absent.end());
+  const auto has_ended_otherwise = [&](const std::string& name) {
+    const bool is_excluded = facts.member(name).report.excluded == plan.version;
+    return (plan.gone.contains(name) || plan.returned.contains(name)) && !plan.interrupted.contains(name) &&
+           !is_excluded;
+  };
+  const auto ended = static_cast<std::size_t>(std::ranges::count_if(fleet, has_ended_otherwise));
+  const std::size_t eighths = fleet.empty() ? 0 : 8 * ended / fleet.size();
+  return (2 + eighths) * std::max<std::size_t>(queue.open(), 1);
+}
+
 Plan revise_plan(const Facts& facts, const Queue& queue) { return Revision(facts, queue).make(); }
 
 }  // namespace hearsay::services::rollout

@@ -17,6 +17,8 @@ Plan make_plan(const Facts& facts);
 // The plan as it should be now. REQUIRES: there is one, and `queue` is its planned_queue().
 Plan revise_plan(const Facts& facts, const Queue& queue);
 inline Plan revise_plan(const Facts& facts) { return revise_plan(facts, planned_queue(facts)); }
+// How many members may shut down during their trial before the version is blamed. REQUIRES: as for revise_plan().
+std::size_t shutdowns_allowed(const Facts& facts, const Queue& queue);
 // The present plan with these ends, as far as it still counts their members. REQUIRES: there is one.
 Plan plan_with_ends(const Facts& facts, const EndsByName& ends);
 

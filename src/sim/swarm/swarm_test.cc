@@ -88,6 +88,8 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {248443, "all members left in the middle of a rollout, and new ones took the next version for the first"},
       {247578, "a restarted member still counted peers as missed that it had met, and its leave blocked the rest"},
       {256052, "a fleet came back from a shutdown, and began again while new machines had continued without it"},
+      {271724, "a restart of most of the fleet hit three members in their trial, and the version was blamed"},
+      {289893, "the same"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
