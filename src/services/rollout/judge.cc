@@ -156,6 +156,8 @@ class Judge {
         return failure_of(report.lost, report.failure);
       if (report.unknown_trial == trial_ && !is_skipped(name))
         return failure_of(name, name + ": " + report.unknown_failure);
+      if (report.halted_trial == trial_ && !is_skipped(name))
+        return failure_of(name, name + ": " + report.halted_failure);
       if (member.wiped_in == trial_ && !is_skipped(name) && (!is_late_ || member.was_wiped_in_late_turn))
         return failure_of(
             name,

@@ -65,6 +65,10 @@ struct Report {
   // A trial that has failed here, and that its agent did not know after a restart. The store may only be behind.
   std::string unknown_trial{};
   std::string unknown_failure{};
+  // A trial that has failed here, while `trial` is that of the other version, the present or the last good one.
+  // Others may get this report, and never the record of the halt.
+  std::string halted_trial{};
+  std::string halted_failure{};
 
   // What it has seen of the others.
   bool is_isolated = false;             // see Facts::knows_fleet
@@ -107,6 +111,8 @@ struct Report {
     field("edited", is_edited);
     field("unknown_trial", unknown_trial);
     field("unknown_failure", unknown_failure);
+    field("halted_trial", halted_trial);
+    field("halted_failure", halted_failure);
     field("isolated", is_isolated);
     field("misses_members", misses_members);
     field("awaits_former", awaits_former);

@@ -55,6 +55,12 @@ std::string id_of_trial_task(const Report& report) {
   return report.repeats == 0 ? report.trial : report.trial + "-" + std::to_string(report.repeats);
 }
 
+// It matters for as long as its halt does: until an operator resumes the version, or another one replaces it.
+void forget_outdated_failure(Report& report, const Facts& facts) {
+  if (report.halted_trial != facts.present.trial() && report.halted_trial != facts.good.trial())
+    report.halted_trial = report.halted_failure = "";
+}
+
 bool misses_most_participants(const Facts& facts, const Verdicts& verdicts) {
   const Queue& queue = (facts.present.plan && !facts.is_present_good() ? verdicts.present : verdicts.late).queue;
   return 2 * queue.reachable < queue.counted.size();
@@ -167,6 +173,8 @@ void Session::on_barred() {
 
 bool Session::can_vouch_for_end(const Facts& facts) const {
   if (report_.phase == Phase::failed || has_crashed_after_passing_ || !report_.unknown_trial.empty()) return false;
+  // The receivers may still take it for a member in the middle of that trial.
+  if (report_.halted_trial == facts.present.trial() && !has_begun(report_.phase)) return false;
   // Only the plan can tell a new machine that it has the name of one which the version may have killed.
   const bool has_records =
       facts.blocked_by != Rollout::Cause::incomplete || (report_.is_resumed() && !facts.good.version.empty());
@@ -202,6 +210,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
     keep_unknown_failure(facts);
     update_fallback(in);
     follows_late_turns(in) ? follow(in, facts.good, verdicts.late) : follow(in, facts.present, verdicts.present);
+    forget_outdated_failure(report_, facts);
     bear_witness(in);
   } else if (facts.present.halt && report_.trial == facts.present.trial()) {
     move(in, Event::withdrawal);  // a record counts even if others are missing
@@ -396,6 +405,10 @@ void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
     // A second version must not send it through files that are older than the first.
     if (report_.is_new && report_.phase == Phase::soaking && in.facts.is_good(report_.has))
       report_.fallback = report_.has;
+    if (report_.phase == Phase::failed) {
+      report_.halted_trial = report_.trial;
+      report_.halted_failure = report_.note;
+    }
     move(in, Event::new_trial);
     report_.trial = run.trial();
     report_.interruptions = 0;

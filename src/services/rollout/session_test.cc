@@ -150,6 +150,25 @@ TEST_F(RolloutSession, a_crash_during_a_trial_is_a_failure_until_it_is_resumed) 
   EXPECT_EQ(run(5), "new");
 }
 
+TEST_F(RolloutSession, a_late_member_that_has_failed_still_says_so_while_it_follows_the_last_good_version) {
+  own().is_unproven = true;
+  machine.memory = encode(own());
+  reboot();
+  EXPECT_EQ(run(5), "new");
+  unhealthy = "web is critical";
+  run(1);
+  facts.present.halt = verdict().failure;
+  unhealthy.clear();
+  run(60);
+  ASSERT_EQ(own().trial, facts.good.trial());
+  facts.present.halt.reset();  // as on a node that never got the record
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+  EXPECT_TRUE(verdict().failure.failure.ends_with("web is critical"));
+  ++facts.present.orders.attempt;
+  EXPECT_EQ(run(5), "new");
+  EXPECT_EQ(own().halted_trial, "");
+}
+
 TEST_F(RolloutSession, a_crash_after_passing_is_a_failure_only_if_the_rollout_was_not_done) {
   run(40);
   reboot();

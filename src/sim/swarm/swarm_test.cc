@@ -313,6 +313,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {2743716, "two members refused each other's comparisons, and each failure made the other ask again at once"},
       {2748683,
        "the writer's clock was ahead, so a member that returned took the version for one that nobody had tried"},
+      {2795059, "a member that had failed went back to its late turn, and its report forgot the failure"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)
