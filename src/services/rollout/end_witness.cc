@@ -35,7 +35,7 @@ bool has_taken_effect(const Context& context, MemberId id, const OrderlyEnd& end
 }
 
 void EndWitness::on_report(const Context& context, MemberId id, const Participant& member, const Report& report) {
-  has_ended_in_order_ = false;
+  has_ended_in_order_ = has_vouched_for_end_ = false;
   const bool has_moved_on =
       member.is_known() && (report.started > member.report.started || report.turns > member.report.turns);
   if (farewell_ && has_moved_on && context.now.steady - farewell_->heard_at > kLastReportDelay) {
@@ -85,7 +85,7 @@ bool EndWitness::on_told(const Context& context, MemberId id, const Participant&
   const bool has_open_trial = has_begun(report.phase) && !has_ended_in_order_;
   const bool is_of_last_run = end.run == report.started || (end.run > report.started && !has_open_trial);
   if (!member.is_known() || !end.is_announced || !is_of_last_run || crash_ != Crash::none) return false;
-  has_ended_in_order_ = true;
+  has_ended_in_order_ = has_vouched_for_end_ = true;
   if (!has_taken_effect(context, id, end)) return false;
   note_farewell(context.now.steady, member, id.valid() ? context.members.row(id).incarnation : last_incarnation_,
                 true);

@@ -31,6 +31,8 @@ class EndWitness {
   bool has_said_farewell() const { return farewell_.has_value(); }
   // See OrderlyEnd::is_announced.
   bool has_announced_farewell() const { return farewell_ && farewell_->is_announced; }
+  // Its hand-over has said that the run of its last report ends without a failure.
+  bool has_vouched_for_end() const { return has_vouched_for_end_; }
   // Since its last report, even if it is back.
   bool has_ended_in_order() const { return has_ended_in_order_; }
   // It went down in its trial, and its next run has shut down without a word on that.
@@ -58,6 +60,7 @@ class EndWitness {
   // The table still has the end of this incarnation, but reports show that the member has run since.
   std::optional<std::uint32_t> outlived_incarnation_;
   bool has_ended_in_order_ = false;
+  bool has_vouched_for_end_ = false;
   Crash crash_ = Crash::none;
   std::uint32_t last_incarnation_ = 0;
   std::uint32_t reported_in_ = 0;  // its incarnation when its last report came

@@ -20,6 +20,9 @@ constexpr Duration kConfirmationWait = std::chrono::seconds(2);
 std::set<std::string> silent_members(const Context& context, const Facts& facts, const Verdicts& verdicts) {
   std::set<std::string> names;
   if (!verdicts.late.lost.empty()) names.insert(verdicts.late.lost);
+  for (const auto& [name, member] : facts.members) {
+    if (member.lacks_result && member.presence == Presence::unsure) names.insert(name);
+  }
   // Members that do not confirm this one's turn may only look alive. Another zone needs half a minute to tell.
   if (const Participant& self = facts.member(context.config.name);
       self.report.phase == Phase::announced && self.phase_age >= kConfirmationWait) {

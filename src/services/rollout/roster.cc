@@ -67,6 +67,16 @@ bool is_of_earlier_run(const Facts& facts, const std::string& name, const Orderl
   return plan && plan->started.contains(name) && end.run < plan->started.at(name);
 }
 
+// A member also says farewell after its trial has failed, and the report of that may be lost. Only its last report
+// or its hand-over has the result. Release 0.4 sends neither.
+bool lacks_result_of_trial(const Facts& facts, const Participant& member, const EndWitness& end) {
+  const Report& report = member.report;
+  const bool is_staged = report.trial == facts.present.trial() && !facts.is_present_good();
+  const bool is_late = report.trial == facts.good.trial() && report.is_late && report.phase != Phase::passed;
+  return has_begun(report.phase) && (is_staged || is_late) && report.format >= kReportFormat && !member.is_barred &&
+         !report.has_ended && !end.has_vouched_for_end();
+}
+
 // A new machine has had no turn, so only its first start tells it from its successor. Release 0.4 reports neither.
 bool has_lost_disk(const Report& before, const Report& after) {
   if (after.format < kReportFormat) return false;
@@ -160,6 +170,10 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   Presence presence = presence_of(members, sighting, member, seen, now - absent_since);
   if (presence == Presence::down && has_reported_behind_cut(context, id, seen.changed_at))
     presence = Presence::unsure;
+  member.lacks_result =
+      presence == Presence::departed && !members.is_self(id) && lacks_result_of_trial(facts, member, seen.end);
+  // Meanwhile this node asks the others (missed_ends.h).
+  if (member.lacks_result) presence = now - absent_since < kReportWait ? Presence::unsure : Presence::down;
   const bool seems_orderly = presence == Presence::departed || presence == Presence::stopped;
   if (seems_orderly && (has_missed_return(facts, name, member) || may_have_forgotten_trial(facts, name))) {
     presence = status == Status::left || seems_failed(members, id) ? Presence::down : Presence::unsure;

@@ -157,6 +157,20 @@ TEST_F(RolloutRosterInTrial, a_report_from_before_a_shutdown_does_not_make_the_n
   EXPECT_TRUE(halts());
 }
 
+TEST_F(RolloutRosterInTrial, a_farewell_alone_does_not_say_that_the_trial_has_not_failed) {
+  hear(table::ExcuseClaim{"n2", Incarnation{1}}, Evidence::Source::restarts);
+  steady += kAbsentWait;
+  roster.refresh(context(), facts);
+  EXPECT_FALSE(revise_plan(facts).gone.contains("n2"));
+  EXPECT_FALSE(halts());
+  EXPECT_TRUE(asked_about().contains("n2"));
+  steady += kReportWait;
+  roster.refresh(context(), facts);
+  EXPECT_TRUE(halts());
+  tell("n2", {.run = 7, .is_announced = true});
+  EXPECT_TRUE(revise_plan(facts).gone.contains("n2"));
+}
+
 TEST_F(RolloutRosterInTrial, a_newcomer_asks_for_a_member_that_has_begun_before_it_finds_it_failed) {
   EXPECT_TRUE(asked_about().contains("n2"));
   tell("n2", {.run = 7, .is_announced = true});
