@@ -136,7 +136,9 @@ void add_doubts_of_others(const Context& context, Facts& facts) {
   for (const auto& [name, member] : facts.members) {
     const Report& report = member.report;
     if (name == context.config.name || (!report.awaits_former && report.unheard.empty())) continue;
-    if (member.may_be_up()) {
+    // The doubt of a member that has ended in order is over when all those whom it has named have reported.
+    const bool has_named_all = !report.awaits_former && report.unheard.size() < kUnheardReportedMax;
+    if (member.may_be_up() || (member.has_departed() && has_named_all)) {
       facts.awaits_reports = facts.awaits_reports || report.awaits_former;
       for (const std::string& missed : report.unheard) {
         if (!facts.member(missed).is_known()) names.insert(missed);

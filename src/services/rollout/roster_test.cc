@@ -293,6 +293,19 @@ TEST_F(RolloutRoster, a_new_machine_that_dies_in_its_soak_is_not_hidden_by_a_suc
   EXPECT_TRUE(halts_after_start(9, 0));
 }
 
+TEST_F(RolloutRoster, a_member_that_leaves_with_a_doubt_blocks_only_until_those_it_missed_have_reported) {
+  facts.may_predate_start = true;
+  add(2);
+  const Report last{.prefix = "web/", .format = kReportFormat, .has_ended = true, .unheard = {"n3"}};
+  roster.on_report(context(), facts, "n2", last);
+  hear(table::DeadClaim{"n2", Incarnation{1}, "n2"});
+  roster.refresh(context(), facts);
+  EXPECT_EQ(facts.unheard, std::vector<std::string>{"n3"});
+  add(3);
+  report("n3", 1);
+  EXPECT_TRUE(facts.unheard.empty());
+}
+
 TEST_F(RolloutRoster, a_member_is_in_doubt_as_soon_as_a_newcomer_has_its_address) {
   add(2);
   report("n2", 1);
