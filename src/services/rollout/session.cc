@@ -172,9 +172,10 @@ void Session::on_barred() {
 }
 
 bool Session::can_vouch_for_end(const Facts& facts) const {
-  if (report_.phase == Phase::failed || has_crashed_after_passing_ || !report_.unknown_trial.empty()) return false;
-  // The receivers may still take it for a member in the middle of that trial.
-  if (report_.halted_trial == facts.present.trial() && !has_begun(report_.phase)) return false;
+  if (report_.phase == Phase::failed || has_crashed_after_passing_) return false;
+  // The receivers may still see it in the trial that has failed, unless it has announced another one since.
+  const bool has_failed_before = report_.halted_trial == facts.present.trial() || !report_.unknown_trial.empty();
+  if (has_failed_before && !has_begun(report_.phase)) return false;
   // Only the plan can tell a new machine that it has the name of one which the version may have killed.
   const bool has_records =
       facts.blocked_by != Rollout::Cause::incomplete || (report_.is_resumed() && !facts.good.version.empty());
