@@ -100,11 +100,11 @@ class HeartbeatProtocol final : public MembershipProtocol {
   heartbeat::Opinions opinions_;
   heartbeat::Exchange exchange_;
   heartbeat::Verdicts verdicts_;
-  heartbeat::Leave leave_;
   heartbeat::JoinRequest join_request_;
   heartbeat::CatchUp catch_up_;
   heartbeat::Rejoin rejoin_;
   join::Join join_;
+  heartbeat::Leave leave_;
   join::Moves moves_;
   join::Reap reap_;
   join::Former former_;

@@ -12,6 +12,7 @@ void Leave::on_command(Context& context, CommandId command) {
   if (!leavers_.add(context, command) || running()) return;
   if (!table::is_up(context.members.self_row().verdict)) return leavers_.tell(context);
   next_ = context.now.steady;
+  awaits_join_until_ = context.after(kLeaveJoinWait);
   rounds_ = 0;
   leavers_.begin(context);
   heartbeats_->beat(context);  // the last one, so that the leave is newer than all other news of us
@@ -27,9 +28,10 @@ void Leave::on_time(Context& context) {
     last.entries.push_back(heartbeats_->entry(context, context.members.self(), false));
     context.out.send(component::Peer{context.members.address(id), true, broadcast::Audience::hearsay}, last);
   }
-  ++rounds_;
+  if (!picked_.empty()) ++rounds_;
+  const bool awaits_join = is_joining_() && context.now.steady < awaits_join_until_;
   const bool enough = rounds_ >= (leavers_.is_heard(context) ? kLeaveRounds : kLeaveRoundsMax);
-  if (!enough && !picked_.empty()) {
+  if (picked_.empty() ? awaits_join : !enough) {
     next_ = context.after(std::min<Duration>(context.config.heartbeat.interval, std::chrono::milliseconds(200)));
     return;
   }

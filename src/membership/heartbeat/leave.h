@@ -2,6 +2,8 @@
 // for an echo; until one has come, there are more rounds.
 #pragma once
 
+#include <functional>
+#include <utility>
 #include <vector>
 
 #include "base/rng.h"
@@ -14,10 +16,13 @@ namespace hearsay::heartbeat {
 inline constexpr unsigned kLeaveRounds = 4;
 inline constexpr unsigned kLeaveRoundsMax = 20;
 inline constexpr std::size_t kLeaveFanoutMin = 3;
+// A node that knows nobody waits so long for the answer to a join. That join has told others that it is alive.
+inline constexpr Duration kLeaveJoinWait = std::chrono::seconds(1);
 
 class Leave {
  public:
-  Leave(base::Rng rng, HeartbeatTable& heartbeats) : rng_(rng), heartbeats_(&heartbeats) {}
+  Leave(base::Rng rng, HeartbeatTable& heartbeats, std::function<bool()> is_joining)
+      : rng_(rng), heartbeats_(&heartbeats), is_joining_(std::move(is_joining)) {}
 
   void on_command(component::Context& context, CommandId command);
   bool running() const { return next_ != kNever; }
@@ -26,13 +31,15 @@ class Leave {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(rng_, next_, rounds_, leavers_);
+    archive(rng_, next_, awaits_join_until_, rounds_, leavers_);
   }
 
  private:
   base::Rng rng_;
   HeartbeatTable* heartbeats_;
+  std::function<bool()> is_joining_;
   Time next_ = kNever;
+  Time awaits_join_until_{};
   unsigned rounds_ = 0;
   component::Leavers leavers_;
   PeerCycle cycle_;

@@ -80,6 +80,7 @@ class Join {
   bool is_alone(const table::MemberTable& members) const {
     return members.size() == 1 || (members.up() <= 1 && !has_joined_);
   }
+  bool is_running() const { return !running_.empty(); }
   // Somebody has answered a join since our start.
   bool has_joined() const { return has_joined_; }
   // The last peer that we asked on our own refused us.
