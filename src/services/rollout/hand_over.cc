@@ -27,6 +27,12 @@ void HandOver::begin(const Context& context, CommandId id, const HandOverRollout
   due_ = context.now.steady;
 }
 
+void HandOver::on_new_member(const Context& context) {
+  if (!std::exchange(has_ended_unheard_, false)) return;
+  deadline_ = std::min(deadline_, context.after(HandOverRollouts{}.timeout));
+  due_ = context.now.steady;
+}
+
 HandOver::Next HandOver::proceed(Context& context, const Witnesses& witnesses, ByteView message) {
   const Time now = context.now.steady;
   if (confirmed_ >= kWitnessesAsked || now >= deadline_) return finish(context);
@@ -70,7 +76,9 @@ HandOver::Next HandOver::finish(Context& context) {
   }
   for (const CommandId command : commands_)
     if_unheard_ ? refuse(context, command, *if_unheard_) : done<HandOverRollouts>(context, command, {});
+  const bool is_unheard = confirmed_ == 0;
   *this = {};
+  has_ended_unheard_ = is_unheard;
   return Next::nothing;
 }
 

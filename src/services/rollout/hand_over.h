@@ -27,6 +27,8 @@ class HandOver {
   // `if_unheard`: how the command ends if no member that keeps running answers.
   void begin(const component::Context& context, CommandId id, const HandOverRollouts& command,
              std::optional<Error> if_unheard);
+  // A member has appeared. If nobody has confirmed the last hand-over, it begins again, without a command.
+  void on_new_member(const component::Context& context);
   // Sends the message to the next of these members, or ends the commands. Call it at next_deadline().
   Next proceed(component::Context& context, const Witnesses& witnesses, ByteView message);
   void on_answer(const component::Context& context, StreamId stream, bool is_witness);
@@ -43,6 +45,7 @@ class HandOver {
   std::vector<StreamId> streams_;
   std::size_t confirmed_ = 0;
   bool was_declined_ = false;
+  bool has_ended_unheard_ = false;
   Time asked_at_{};  // the last member
   Time due_ = kNever;
   Time deadline_ = kNever;

@@ -63,6 +63,18 @@ TEST_F(RolloutHandOverTest, behind_a_cut_it_tries_further_members_and_fails_at_i
   EXPECT_EQ(steady - began, HandOverRollouts{}.timeout);
 }
 
+TEST_F(RolloutHandOverTest, it_is_repeated_for_a_new_member_only_until_somebody_has_confirmed_it) {
+  witnesses.members.clear();
+  proceed();
+  ASSERT_TRUE(end.value().error);
+  witnesses.members = {add(61).member};
+  hand_over.on_new_member(context());
+  hand_over.on_answer(context(), proceed().at(0), true);
+  proceed();
+  hand_over.on_new_member(context());
+  EXPECT_EQ(hand_over.next_deadline(), kNever);
+}
+
 TEST_F(RolloutHandOverTest, when_a_whole_fleet_stops_it_does_not_try_every_member) {
   std::size_t asked = 0;
   while (!end) {

@@ -312,6 +312,8 @@ void Rollouts::on_outcome(Context& context, const component::Outcome& outcome) {
   }
   const bool has_joined_again = outcome.before != Status::alive && outcome.after == Status::alive;
   if (context.members.is_self(outcome.member) && has_joined_again && life_ != Life::running) begin_new_run(context);
+  // A leave takes some seconds, in which a new machine may find this node, and hear the leave without its result.
+  if (life_ != Life::running && outcome.appeared) hand_over_.on_new_member(context);
   for (auto& [name, tracker] : trackers_) tracker.on_outcome(context, outcome);
 }
 
