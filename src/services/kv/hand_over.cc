@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/listed.h"
+#include "hearsay/rollouts.h"
 #include "membership/component/ephemeral.h"
 #include "services/kv/authors.h"
 #include "services/kv/siblings.h"
@@ -230,12 +231,18 @@ std::vector<std::string_view> HandOver::keys_owed(const Context& context) const 
 }
 
 Error HandOver::unconfirmed(const Context& context) const {
-  const std::vector<std::string_view> keys = keys_owed(context);
+  std::vector<std::string_view> keys = keys_owed(context);
+  // People must not write these.
+  const bool has_records = std::erase_if(keys, is_rollout_key) > 0;
   std::string cause = "no other member has confirmed the last writes of this member";
   std::vector<std::string> givers;
   for (const auto& [name, copied] : givers_) givers.push_back(name);
   if (!givers.empty()) cause += " or of those that have handed over to it (" + base::listed(givers) + ")";
   if (!keys.empty()) cause += ", such as " + base::listed(keys, kKeysNamed);
+  if (keys.empty() && has_records) {
+    return {Errc::unreachable, cause + ", which are records of rollouts",
+            "see `hearsay rollout status` on a member that runs, and repeat an order that is missing there"};
+  }
   if (std::string advice = advice_on_identity(context, keys); !advice.empty())
     return {Errc::unreachable, cause, std::move(advice)};
   const bool is_last = !is_still_joining(context) && std::ranges::all_of(context.members.order(), [&](MemberId id) {

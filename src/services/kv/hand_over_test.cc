@@ -82,6 +82,15 @@ TEST_P(KvHandOver, a_member_that_reaches_nobody_names_its_writes) {
   EXPECT_THAT(hand_over(1), testing::EndsWith("the last writes of this member, such as jobs/7"));
 }
 
+TEST_P(KvHandOver, the_records_of_rollouts_are_not_offered_for_writing_again) {
+  start(2);
+  link.silence(1);
+  put(1, "_rollouts/web///halt/1.0", "stage 1");
+  EXPECT_THAT(hand_over(1), testing::EndsWith("of this member, which are records of rollouts"));
+  put(1, "jobs/7", "done");
+  EXPECT_THAT(hand_over(1), testing::EndsWith("such as jobs/7"));
+}
+
 TEST_P(KvHandOver, the_writes_that_are_not_named_are_counted) {
   start(2);
   kill(0);
