@@ -231,7 +231,9 @@ StepRollout Follower::last_step() {
 }
 
 void Follower::finish() {
-  if (decode<Report>(step_.memory).passed != on_trial_) leave_trial();
+  // A member that has passed before a restart may be in another soak. Then last_step() has cleared `has`.
+  const Report report = decode<Report>(step_.memory);
+  if (report.passed != on_trial_ || report.has != on_trial_) leave_trial();
 }
 
 }  // namespace hearsay::services::rollout

@@ -191,6 +191,20 @@ TEST_F(RolloutSession, a_shutdown_during_a_trial_goes_back_and_is_no_failure) {
   EXPECT_EQ(run(5), "new");
 }
 
+TEST_F(RolloutSession, a_shutdown_keeps_a_version_that_has_passed_but_not_one_that_soaks_again) {
+  const auto shut_down = [this] {
+    sync->last_step();
+    sync->finish();
+    return machine.present;
+  };
+  run(40);
+  EXPECT_EQ(shut_down(), "new");
+  reboot();
+  run(10);
+  ASSERT_EQ(own().phase, Phase::soaking);
+  EXPECT_EQ(shut_down(), "old");
+}
+
 TEST_F(RolloutSession, a_restart_of_the_agent_begins_the_soak_again_and_the_third_is_a_failure) {
   for (int restarts = 0; restarts < 3; ++restarts) {
     run(25);
