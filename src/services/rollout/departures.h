@@ -16,6 +16,7 @@ class Departures {
   explicit Departures(FormerParticipants& former) : former_(&former) {}
 
   void on_left(Time now, const std::string& name);
+  bool has_left(std::string_view name) const { return left_at_.contains(name); }
   // Takes over the leaves that this node has saved before its restart.
   void resume(Now now);
   // Another machine may have got the name.

@@ -58,6 +58,7 @@ class Rollouts final : public Service {
   // In service_hand_over.cc.
   void begin_new_run(Context& context);
   std::optional<Error> error_of_unheard_leave(const Context& context);
+  void maybe_save_ends(Context& context);
   void write_last_records(Context& context, EndsByPrefix ends);
   EndsByPrefix ends_of_others(const Context& context);
   EndsByPrefix ends_to_hand_over(const Context& context);

@@ -28,10 +28,11 @@ std::vector<wire::RolloutHandOver::Prefix> latest_ends(const EndsByPrefix& ends,
 }
 
 // Serf agents know nothing of rollouts.
-bool is_last_running(const Context& context) {
+bool is_last_running(const Context& context, const Departures& departures) {
   const table::MemberTable& members = context.members;
   return std::ranges::none_of(members.order(), [&](MemberId id) {
-    return !members.is_self(id) && seems_running(members, id) && !members.row(id).is_plain;
+    return !members.is_self(id) && seems_running(members, id) && !members.row(id).is_plain &&
+           !departures.has_left(members.name(id));
   });
 }
 
@@ -48,8 +49,7 @@ void Rollouts::on_command(Context& context, CommandId id, const HandOverRollouts
   life_ = command.is_leaving ? Life::leaving : std::max(life_, Life::shutting_down);
   if (trackers_.empty() && former_.ends().recent(context.now).empty())
     return done<HandOverRollouts>(context, id, {});
-  if (is_last_running(context) && !command.is_leaving && context.config.kv.keep)
-    write_last_records(context, ends_of_others(context));
+  maybe_save_ends(context);
   hand_over_.begin(context, id, command, command.is_leaving ? error_of_unheard_leave(context) : std::nullopt);
   continue_hand_over(context);
 }
@@ -79,6 +79,13 @@ std::optional<Error> Rollouts::error_of_unheard_leave(const Context& context) {
                      "`, and the same for those that have left just before it"};
   }
   return std::nullopt;
+}
+
+// Without a witness that keeps running, only its own disk can tell the next run how the others have ended. Members
+// that stop at the same moment learn that from each other during their shutdowns.
+void Rollouts::maybe_save_ends(Context& context) {
+  if (life_ == Life::shutting_down && context.config.kv.keep && is_last_running(context, departures_))
+    write_last_records(context, ends_of_others(context));
 }
 
 void Rollouts::write_last_records(Context& context, EndsByPrefix ends) {
@@ -142,6 +149,7 @@ bool Rollouts::on_hand_over(Context& context, const Origin& origin, ByteView bod
   departures_.on_hand_over(context, *message);
   for (const auto& ends : message->prefixes) take_over_ends(context, sender, ends);
   for (auto& [key, tracker] : trackers_) tracker.note_change(context);
+  maybe_save_ends(context);
   // If this node hears of the sender only later, it takes that for a return, and forgets the end.
   const bool is_witness = life_ == Life::running && context.members.find(sender).valid();
   send_answer(context, origin.stream, wire::encoded(wire::RolloutHandOver{context.config.name, is_witness}));

@@ -335,6 +335,28 @@ TEST(Swarm, a_rack_that_restarts_in_turn_behind_a_cut_reports_no_success) {
   }
 }
 
+TEST(Swarm, a_fleet_that_has_stopped_at_once_continues_its_rollout_without_a_member_that_stays_away) {
+  using std::chrono::seconds;
+  ClusterPlan plan;
+  plan.nodes = 4;
+  plan.data_dirs = true;
+  plan.duration = plan.patience = seconds(100);
+  plan.faults = {{.what = Fault::What::rollout, .at = seconds(20), .place = 1}};
+  for (Place place = 0; place < plan.nodes; ++place) {
+    Fault stop{.what = Fault::What::stop, .at = seconds(23), .lasts = seconds(place == 3 ? 75 : 5)};
+    stop.place = place;
+    plan.faults.push_back(stop);
+  }
+  Duration done_at = Duration::max();
+  const auto on_notice = [&](Duration at, bool is_joining, Place, const Notice& notice) {
+    const auto* changed = notice.as<RolloutChanged>();
+    if (changed != nullptr && !is_joining && at > seconds(23) && changed->rollout.state == Rollout::State::done)
+      done_at = std::min(done_at, at);
+  };
+  run_cluster(plan, [](double) { return true; }, {.notice = on_notice});
+  EXPECT_LT(done_at, seconds(23 + 75));
+}
+
 // No operator helps in these plans, and the checker allows no halt of a good version.
 TEST(Swarm, machines_that_come_leave_and_shut_down_neither_halt_nor_block_a_rollout) {
   using std::chrono::seconds;
