@@ -314,11 +314,15 @@ class Judge {
 
   // If nobody was there all along, a member that has just returned may be the only one that knows of others.
   bool awaits_returning_member() const {
-    return queue_.steady.empty() && std::ranges::any_of(queue_.counted, [this](const std::string& name) {
-             const Participant& member = facts_.member(name);
-             return member.is_up() && member.report.is_resumed() && member.reporting_for < kReportWait &&
-                    !confirms_stage(member);
-           });
+    if (!queue_.steady.empty()) return false;
+    const auto is_awaited = [this](const std::string& name) {
+      const Participant& member = facts_.member(name);
+      return member.is_up() && member.report.is_resumed() && member.reporting_for < kReportWait &&
+             !confirms_stage(member);
+    };
+    const auto is_awaited_entry = [&](const auto& entry) { return is_awaited(entry.first); };
+    return std::ranges::any_of(queue_.counted, is_awaited) ||
+           (!is_late_ && std::ranges::any_of(run_.plan.value().excluded, is_awaited_entry));
   }
 
   bool confirms_stage(const Participant& member) const {
@@ -397,9 +401,14 @@ class Judge {
     const std::size_t needed = std::max((names.size() + 1) / 2, count_up(names, facts_) + 1);
     std::vector<std::string> missing = names;
     std::erase_if(missing, [this](const std::string& name) { return facts_.member(name).is_up(); });
-    block(Cause::too_few_members, "it needs " + std::to_string(needed) + " of " + std::to_string(names.size()) +
-                                      which +
-                                      ", but these are down, cut off or without a sync: " + base::listed(missing));
+    const char* advice =
+        lacks_steady && !is_late_
+            ? "; they may have continued while the others were away, so use `hearsay rollout skip` "
+              "only for those that are gone"
+            : "";
+    block(Cause::too_few_members,
+          "it needs " + std::to_string(needed) + " of " + std::to_string(names.size()) + which +
+              ", but these are down, cut off or without a sync: " + base::listed(missing) + advice);
   }
 
   void describe_stage(const std::vector<std::string>& open) {

@@ -415,12 +415,35 @@ TEST_F(RolloutJudge, shutdowns_during_trials_are_allowed_as_far_as_other_members
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
   plan.gone.insert({"v", "w"});
   EXPECT_NE(verdict().due, Verdict::Due::halt);
-  for (const char* name : {"v", "w"}) facts.members[name].report.excluded = "new";
+  plan.excluded = {{"v", 1}, {"w", 1}};
   EXPECT_EQ(verdict().due, Verdict::Due::halt) << "the version is only not for them";
-  plan.returned = {"e", "f"};
+  plan.returned = {"e"};
+  plan.started["f"] = 7;
+  facts.members.at("f").report.started = 8;  // it was back before any revision had missed it
   EXPECT_NE(verdict().due, Verdict::Due::halt);
   plan.interrupted.insert("u");
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(RolloutJudge, members_that_were_all_away_wait_for_the_excluded_ones_that_had_kept_running) {
+  facts.members.at("f").report.excluded = "new";
+  facts.members.at("f").report.started = 7;
+  facts.present.plan = revise_plan(facts);
+  facts.present.plan->returned = {"a", "b", "c", "d", "e"};
+  EXPECT_EQ(allowed(), "a") << "it has been up all along";
+  Participant excluded = facts.members.extract("f").mapped();
+  facts.former = {"f"};
+  EXPECT_EQ(allowed(), "");
+  EXPECT_NE(verdict().rollout.reason.find(": f; they may have continued"), std::string::npos);
+  facts.former.clear();
+  excluded.report.started = 8;
+  excluded.report.resumed_from = 7;
+  facts.members["f"] = excluded;
+  set("a", Phase::announced);
+  confirm("abcde");
+  EXPECT_FALSE(verdict().is_confirmed) << "it may know of a new machine that has died of the version";
+  confirm("f");
+  EXPECT_TRUE(verdict().is_confirmed);
 }
 
 TEST_F(RolloutJudge, half_of_the_members_begin_only_once_the_writer_is_known_to_be_on_their_side) {

@@ -83,7 +83,9 @@ class Revision {
       return true;
     }
     if (phase != Phase::waiting) return false;
-    if (member.report.excluded == plan_.version || has_departed_unseen(name)) {
+    const bool is_excluded = member.report.excluded == plan_.version;
+    if (is_excluded && plan_.excluded.size() < kStartsNotedMax) plan_.excluded[name] = member.report.started;
+    if (is_excluded || has_departed_unseen(name)) {
       plan_.gone.insert(name);
       return true;
     }
@@ -182,6 +184,7 @@ class Revision {
       plan_.absent.erase(name);
       plan_.gone.erase(name);
       plan_.removed.erase(name);
+      plan_.excluded.erase(name);
     }
   }
 
@@ -268,9 +271,8 @@ std::size_t shutdowns_allowed(const Facts& facts, const Queue& queue) {
   fleet.insert(plan.order.begin(), plan.order.end());
   fleet.insert(plan.absent.begin(), plan.absent.end());
   const auto has_ended_otherwise = [&](const std::string& name) {
-    const bool is_excluded = facts.member(name).report.excluded == plan.version;
-    return (plan.gone.contains(name) || plan.returned.contains(name)) && !plan.interrupted.contains(name) &&
-           !is_excluded;
+    return (plan.gone.contains(name) || has_returned(facts, name)) && !plan.interrupted.contains(name) &&
+           !plan.excluded.contains(name);
   };
   const auto ended = static_cast<std::size_t>(std::ranges::count_if(fleet, has_ended_otherwise));
   const std::size_t eighths = fleet.empty() ? 0 : 8 * ended / fleet.size();

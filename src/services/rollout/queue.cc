@@ -54,6 +54,18 @@ void postpone_excluded_members(Queue& queue, const Facts& facts) {
   if (is_other_waiting) std::erase_if(queue.order, can_wait);
 }
 
+// Excluded members take no turns, but they write plans, and give the version to new machines. So if all others were
+// away, only they know what has happened meanwhile.
+std::vector<std::string> steady_excluded_members(const Facts& facts) {
+  std::vector<std::string> names;
+  for (const auto& [name, started] : facts.present.plan.value().excluded) {
+    const Participant& member = facts.member(name);
+    const bool has_stayed = member.is_known() && member.report.started <= started && is_counted(member, {});
+    if ((has_stayed || facts.former.contains(name)) && !facts.is_skipped(name)) names.push_back(name);
+  }
+  return names;
+}
+
 // Once a member runs the version, it is watched, so no other part of the cluster can begin without it.
 void find_steady_members(Queue& queue, const Facts& facts) {
   const std::string trial = facts.present.trial();
@@ -74,6 +86,7 @@ void find_steady_members(Queue& queue, const Facts& facts) {
     return !is_back(name) && !(is_any_back && is_newcomer && facts.member(name).is_up());
   };
   std::ranges::copy_if(queue.counted, std::back_inserter(queue.steady), is_steady);
+  if (is_any_back && queue.steady.empty()) queue.steady = steady_excluded_members(facts);
 }
 
 // Sorts the queue, and fills in its numbers.

@@ -27,7 +27,7 @@ struct Queue {
   // Those of `counted` that were there all along: for late members those that the version's plan has, and before
   // the first stage those that have not restarted since the plan was made (nor joined, if any has). They need the
   // share among themselves as well, because members that return on one side of a partition no longer count on the
-  // other.
+  // other. If there are none, the members that the version is not for stand in for them.
   std::vector<std::string> steady{};
 
   // From 1.

@@ -157,6 +157,8 @@ struct Plan {
   std::set<std::string> returned{};  // these have restarted, or come back from a shutdown, since the first edition
   // These runs of members in `order` or `absent` have ended in order, says their last witness as it ends.
   std::map<std::string, std::uint64_t> ended{};
+  // Report::started of those in `gone` that keep running, because the version is only not for them.
+  std::map<std::string, std::uint64_t> excluded{};
   bool operator==(const Plan&) const = default;
   void each(auto field) {
     field("version", version);
@@ -170,6 +172,7 @@ struct Plan {
     field("started", started);
     field("returned", returned);
     field("ended", ended);
+    field("excluded", excluded);
     field("invited", invited);
     field("interrupted", interrupted);
   }
