@@ -221,6 +221,23 @@ void Roster::update_awaited(const Facts& facts) {
   for (const std::string& name : run.orders.skipped) awaited_.erase(name);
 }
 
+// The latest edition of a plan wins, even if its author was away, and has never seen the one before. A new machine
+// that only the earlier one names may have died of the version, so it still counts, and gets back into the plan.
+void Roster::update_placed(Facts& facts) {
+  const Run& run = facts.present;
+  const bool is_running = run.plan && !run.halt && !facts.is_present_good();
+  if (std::exchange(placed_in_, run.trial()) != run.trial() || !is_running) placed_.clear();
+  if (!is_running) return;
+  const Plan& plan = *run.plan;
+  const std::set<std::string> order(plan.order.begin(), plan.order.end());
+  std::erase_if(placed_, [&](const std::string& name) {
+    return order.contains(name) || plan.absent.contains(name) || plan.gone.contains(name) ||
+           plan.removed.contains(name) || facts.is_skipped(name) || facts.member(name).is_known();
+  });
+  facts.former.insert(placed_.begin(), placed_.end());
+  placed_.insert(order.begin(), order.end());
+}
+
 void Roster::update_former(const Context& context, Facts& facts) {
   const table::MemberTable& members = context.members;
   FormerParticipants::LastUp& former = former_->of(facts.prefix);
@@ -312,6 +329,7 @@ void Roster::update_ends(const Context& context, Facts& facts) {
 void Roster::refresh(const Context& context, Facts& facts) {
   update_former(context, facts);
   update_awaited(facts);
+  update_placed(facts);
   std::set<std::string> expected = expected_members(context, facts);
   expected.insert(awaited_.begin(), awaited_.end());
   for (const std::string& name : expected) facts.members.try_emplace(name);

@@ -157,6 +157,15 @@ TEST_F(RolloutRosterInTrial, a_report_from_before_a_shutdown_does_not_make_the_n
   EXPECT_TRUE(halts());
 }
 
+TEST_F(RolloutRosterInTrial, a_member_that_another_edition_of_the_plan_does_not_mention_still_counts) {
+  facts.present.plan = Plan{.version = "new", .stages = "1", .order = {"n2"}};
+  roster.refresh(context(), facts);
+  EXPECT_EQ(revise_plan(facts).absent, std::set<std::string>{"gone"});
+  facts.present.plan->gone = {"gone"};
+  roster.refresh(context(), facts);
+  EXPECT_TRUE(facts.former.empty());
+}
+
 TEST_F(RolloutRosterInTrial, a_farewell_alone_does_not_say_that_the_trial_has_not_failed) {
   hear(table::ExcuseClaim{"n2", Incarnation{1}}, Evidence::Source::restarts);
   steady += kAbsentWait;

@@ -84,6 +84,8 @@ void Tracker::on_key(const Context& context, const std::string& key) {
   } else if (is_rollout_key(key) && key.starts_with(ledger.key(""))) {
     has_new_copy_ = has_new_copy_ || key.starts_with(ledger.key("good/"));
     records_since_ = context.now.steady;
+    // A saved plan must be read before a peer's edition replaces it (Roster::update_placed).
+    if (!has_read_values_ && key.starts_with(ledger.key("plan/"))) due_ = context.now.steady;
   } else {
     return;
   }

@@ -90,6 +90,10 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {256052, "a fleet came back from a shutdown, and began again while new machines had continued without it"},
       {271724, "a restart of most of the fleet hit three members in their trial, and the version was blamed"},
       {289893, "the same"},
+      {300565, "a member that had failed an earlier version did not vouch for its end during a later trial"},
+      {301835, "a member left before its join was answered, and told nobody"},
+      {308314, "new machines found the last member during its leave, but after its hand-over"},
+      {305454, "excluded members had outlived the others, and had given the version to a new machine"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
