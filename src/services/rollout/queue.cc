@@ -204,6 +204,10 @@ bool cannot_take_good(const Participant& member, const Facts& facts) {
 Queue late_queue(const Facts& facts) {
   const Run& run = facts.good;
   const std::string trial = run.trial();
+  // Otherwise each newer version would pass the unfinished turn on to another member.
+  const auto keeps_turn = [&](const std::string& name) {
+    return facts.is_good(facts.member(name).report.postponed);
+  };
   Queue queue;
   for (const auto& [name, member] : facts.members) {
     if (run.orders.left_out.contains(name)) continue;
@@ -211,7 +215,7 @@ Queue late_queue(const Facts& facts) {
     if (member.is_up() || (!is_excused && is_counted(member, {}))) queue.counted.push_back(name);
     const Report& report = member.report;
     const bool tries_another = has_begun(report.phase) && report.trial != trial;
-    if (!member.may_be_up() || tries_another || report.is_new) continue;
+    if (!member.may_be_up() || (tries_another && !keeps_turn(name)) || report.is_new) continue;
     if (is_behind(report, facts) || (report.is_late && member.phase_in(trial) == Phase::passed))
       queue.order.push_back(name);
   }
@@ -219,6 +223,7 @@ Queue late_queue(const Facts& facts) {
   count_former_participants(queue, facts, run);
   if (run.plan && !queue.order.empty())
     std::ranges::set_intersection(queue.counted, listed_members(*run.plan), std::back_inserter(queue.steady));
+  std::stable_partition(queue.order.begin(), queue.order.end(), keeps_turn);
   // One that cannot begin yet must not hold up the others.
   std::stable_partition(queue.order.begin(), queue.order.end(),
                         [&](const std::string& name) { return !facts.member(name).report.is_held_up; });

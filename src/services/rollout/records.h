@@ -46,10 +46,11 @@ struct Report {
   std::uint64_t resumed_from = 0;  // the first such start with its disk; 0: that is the present one
 
   // Further versions.
-  std::string fallback{};  // that it goes back to
-  std::string tried{};     // that it has last begun to try
-  std::string passed{};    // that it has passed with, and may keep until its next turn
-  std::string excluded{};  // whose changes are only for other members
+  std::string fallback{};   // that it goes back to
+  std::string tried{};      // that it has last begun to try
+  std::string passed{};     // that it has passed with, and may keep until its next turn
+  std::string excluded{};   // whose changes are only for other members
+  std::string postponed{};  // whose late turn it has begun, and has left for a newer version
 
   bool is_late = false;             // its trial is of a version that has passed all stages
   bool is_new = false;              // ... and needed no turn, because the member or the prefix is new
@@ -99,6 +100,7 @@ struct Report {
     field("tried", tried);
     field("passed", passed);
     field("excluded", excluded);
+    field("postponed", postponed);
     field("late", is_late);
     field("new", is_new);
     field("unproven", is_unproven);

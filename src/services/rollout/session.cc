@@ -212,6 +212,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
     update_fallback(in);
     follows_late_turns(in) ? follow(in, facts.good, verdicts.late) : follow(in, facts.present, verdicts.present);
     forget_outdated_failure(report_, facts);
+    if (!facts.is_good(report_.postponed) || !is_behind(report_, facts)) report_.postponed.clear();
     bear_witness(in);
   } else if (facts.present.halt && report_.trial == facts.present.trial()) {
     move(in, Event::withdrawal);  // a record counts even if others are missing
@@ -406,6 +407,8 @@ void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
     // A second version must not send it through files that are older than the first.
     if (report_.is_new && report_.phase == Phase::soaking && in.facts.is_good(report_.has))
       report_.fallback = report_.has;
+    const bool is_unfinished = report_.phase == Phase::applying || report_.phase == Phase::soaking;
+    if (is_unfinished && report_.is_late && !report_.is_new) report_.postponed = report_.tried;
     if (report_.phase == Phase::failed) {
       report_.halted_trial = report_.trial;
       report_.halted_failure = report_.note;
