@@ -1,5 +1,6 @@
 // The part of the service that says what a node hands over, and what the receiver believes (hand_over.h).
 #include <algorithm>
+#include <iterator>
 
 #include "services/rollout/permission.h"
 #include "services/rollout/service.h"
@@ -34,6 +35,21 @@ bool is_last_running(const Context& context, const Departures& departures) {
     return !members.is_self(id) && seems_running(members, id) && !members.row(id).is_plain &&
            !departures.has_left(members.name(id));
   });
+}
+
+// Nobody believes a member without the permission, so it is no witness. But it may write the records, and must not
+// take an orderly end for a crash. So it is told if there are too few witnesses.
+bool can_only_listen(const Context& context, const std::string& prefix, MemberId id) {
+  const table::MemberTable& members = context.members;
+  return !members.is_self(id) && seems_running(members, id) &&
+         (members.is_far(id) || component::speaks_hearsay(context, id)) &&
+         permission_of(context, std::string(members.name(id)), prefix) == Permission::barred;
+}
+
+bool may_pass_on(const Context& context, const wire::RolloutHandOver& message) {
+  return message.prefixes.empty() || std::ranges::any_of(message.prefixes, [&](const auto& ends) {
+           return permission_of(context, context.config.name, std::string(ends.prefix)) != Permission::barred;
+         });
 }
 
 // Such a member may return with this one on its saved list.
@@ -128,7 +144,12 @@ void Rollouts::continue_hand_over(Context& context) {
     return is_unprobed(context, id) && seems_running(context.members, id) && !is_witness(id);
   });
   if (!unprobed.empty()) registry_->request_probe(unprobed.front());
-  const HandOver::Witnesses witnesses{members_by_last_contact(context, is_witness), !unprobed.empty()};
+  HandOver::Witnesses witnesses{members_by_last_contact(context, is_witness), !unprobed.empty()};
+  const auto is_listener = [&](MemberId id) {
+    return !is_witness(id) && can_only_listen(context, without_reports.prefix, id);
+  };
+  if (!ends.empty())
+    std::ranges::copy(members_by_last_contact(context, is_listener), std::back_inserter(witnesses.members));
   if (hand_over_.proceed(context, witnesses, wire::encoded(message)) == HandOver::Next::write_records)
     write_last_records(context, ends);
 }
@@ -151,7 +172,8 @@ bool Rollouts::on_hand_over(Context& context, const Origin& origin, ByteView bod
   for (auto& [key, tracker] : trackers_) tracker.note_change(context);
   maybe_save_ends(context);
   // If this node hears of the sender only later, it takes that for a return, and forgets the end.
-  const bool is_witness = life_ == Life::running && context.members.find(sender).valid();
+  const bool is_witness =
+      life_ == Life::running && context.members.find(sender).valid() && may_pass_on(context, *message);
   send_answer(context, origin.stream, wire::encoded(wire::RolloutHandOver{context.config.name, is_witness}));
   return true;
 }

@@ -95,6 +95,7 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {308314, "new machines found the last member during its leave, but after its hand-over"},
       {305454, "excluded members had outlived the others, and had given the version to a new machine"},
       {327121, "a late member left its turn for a newer version, and the next one got the unproven one, too"},
+      {335642, "the only member that kept running lacked the permission, so nobody handed over to it"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
