@@ -223,11 +223,15 @@ void Roster::update_awaited(const Facts& facts) {
 
 // The latest edition of a plan wins, even if its author was away, and has never seen the one before. A new machine
 // that only the earlier one names may have died of the version, so it still counts, and gets back into the plan.
-void Roster::update_placed(Facts& facts) {
+void Roster::update_placed(const Context& context, Facts& facts) {
   const Run& run = facts.present;
   const bool is_running = run.plan && !run.halt && !facts.is_present_good();
+  const bool has_just_started = placed_in_.empty() && context.members.arrival().joined_at == kNever;
   if (std::exchange(placed_in_, run.trial()) != run.trial() || !is_running) placed_.clear();
   if (!is_running) return;
+  // The plan is from this node's own disk. Saved members that it lacks came just before the node ended, and may
+  // have got their places afterwards. Neither a peer's list nor a new machine says what has become of them.
+  if (has_just_started) placed_ = facts.former;
   const Plan& plan = *run.plan;
   const std::set<std::string> order(plan.order.begin(), plan.order.end());
   std::erase_if(placed_, [&](const std::string& name) {
@@ -329,7 +333,7 @@ void Roster::update_ends(const Context& context, Facts& facts) {
 void Roster::refresh(const Context& context, Facts& facts) {
   update_former(context, facts);
   update_awaited(facts);
-  update_placed(facts);
+  update_placed(context, facts);
   std::set<std::string> expected = expected_members(context, facts);
   expected.insert(awaited_.begin(), awaited_.end());
   for (const std::string& name : expected) facts.members.try_emplace(name);

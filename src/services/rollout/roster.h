@@ -51,7 +51,7 @@ class Roster {
   void update_ends(const Context& context, Facts& facts);
   void update_former(const Context& context, Facts& facts);
   void update_awaited(const Facts& facts);
-  void update_placed(Facts& facts);
+  void update_placed(const Context& context, Facts& facts);
   void observe(const Context& context, const Facts& facts, const std::string& name, Participant& member);
   static Presence presence_of(const table::MemberTable& members, const Sighting& sighting,
                               const Participant& member, const Seen& seen, Duration absent_for);
@@ -59,7 +59,7 @@ class Roster {
   FormerParticipants* former_;
   std::map<std::string, Seen> seen_;
   std::set<std::string> awaited_;  // by the last plan, if that was replaced before its end
-  std::set<std::string> placed_;   // by some edition of the plan, and no later one says what has become of them
+  std::set<std::string> placed_;   // some edition of the plan may have them, and no later one says where they are
   std::string placed_in_;          // the trial of that plan
   std::set<std::string> barred_former_;
   OwnView view_;
