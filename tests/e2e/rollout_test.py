@@ -453,6 +453,18 @@ def test_a_check_that_began_before_the_command_ended_does_not_pass_a_version(fle
     run(one, "rollout status web --wait")
 
 
+def test_a_sync_warns_of_checks_that_are_too_slow_for_its_soak(fleet, capfd):
+    one = fleet.add()
+    run(one, "kv put web/conf 1")
+    run(one, "service register web --ttl 1h")
+    run(one, f"service register quick --check tcp://{one.address} --interval 1s")
+    fleet.sync(one, "--healthy", "web", "--healthy", "quick", soak="30s")
+    wait_until("it has applied the first version", (one.home / "seen").exists)
+    said = capfd.readouterr().err
+    assert 'warning: the check "service:web" has a TTL of 1h, so a version can pass --soak 30s' in said
+    assert "service:quick" not in said
+
+
 @pytest.mark.parametrize("broken, threshold", [("sleep 60", 1), ("exit 2", 12)], ids=["hangs", "is held back by a threshold"])
 def test_a_check_whose_failure_counts_only_after_the_soak_halts_the_first_stage(fleet, broken, threshold):
     agents = []

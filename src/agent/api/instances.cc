@@ -18,6 +18,13 @@ namespace {
 // Other members get at most this much of each check, so that all fits into one answer.
 constexpr std::size_t kSharedOutputMax = 512;
 
+std::optional<Duration> period_of(const CheckDefinition& check) {
+  using Kind = CheckDefinition::Kind;
+  if (check.kind == Kind::none || check.kind == Kind::alias || check.kind == Kind::member_alias)
+    return std::nullopt;
+  return check.kind == Kind::ttl ? check.ttl : check.interval;
+}
+
 api::LocalCheck check_view(const CheckStatus& check, std::size_t output_max) {
   api::LocalCheck out{check.definition.id, check.definition.name, check.kind, name_of(check.health)};
   out.output = check.output.substr(0, output_max);
@@ -27,6 +34,7 @@ api::LocalCheck check_view(const CheckStatus& check, std::size_t output_max) {
   const Time now = net::SystemClock().now().steady;
   if (check.observed_at) out.age_ms = (now - *check.observed_at) / std::chrono::milliseconds(1);
   if (check.pending_since) out.pending_ms = (now - *check.pending_since) / std::chrono::milliseconds(1);
+  if (const auto period = period_of(check.definition)) out.period_ms = *period / std::chrono::milliseconds(1);
   if (check.definition.kind == CheckDefinition::Kind::alias) out.alias_of = check.definition.target;
   return out;
 }

@@ -90,7 +90,8 @@ HEARSAY_STRUCT(LocalCheck, "A check, as its own agent sees it.",
    "False for a check of the machine that is only shown, and does not change any health.", kOmitEmpty),
   (Optional<Int>, age_ms, "How long ago the last run began that found this health. Absent: it is always up to date.", kOmitEmpty),
   (Text, alias_of, "The ID of the instance that a check of the kind `alias` follows.", kOmitEmpty),
-  (Optional<Int>, pending_ms, "How long ago the first run began that may still change the health, because it has not ended, or a threshold holds its result back.", kOmitEmpty));
+  (Optional<Int>, pending_ms, "How long ago the first run began that may still change the health, because it has not ended, or a threshold holds its result back.", kOmitEmpty),
+  (Optional<Int>, period_ms, "Its interval or TTL, for which a failure may go unnoticed. Absent: it has neither.", kOmitEmpty));
 
 HEARSAY_STRUCT(LocalInstance, "An instance, as its own agent sees it.",
   (Text, id, "Its ID."),

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "base/duration_text.h"
+#include "base/utf8.h"
 #include "hearsay/catalogue.h"
 
 namespace hearsay::cli {
@@ -28,18 +30,23 @@ void collect_checks(const api::LocalInstance& instance, const std::vector<api::L
   }
 }
 
+std::vector<const api::LocalCheck*> checks_of(const std::string& service,
+                                              const std::vector<api::LocalInstance>& instances) {
+  std::set<std::string> visited;
+  std::vector<const api::LocalCheck*> checks;
+  for (const api::LocalInstance& instance : instances) {
+    if (service_key(instance.service) == service_key(service)) collect_checks(instance, instances, visited, checks);
+  }
+  return checks;
+}
+
 }  // namespace
 
 ServicesHealth health_of_services(const std::vector<std::string>& services,
                                   const std::vector<api::LocalInstance>& instances) {
   ServicesHealth health;
   for (const std::string& service : services) {
-    std::set<std::string> visited;
-    std::vector<const api::LocalCheck*> checks;
-    for (const api::LocalInstance& instance : instances) {
-      if (service_key(instance.service) == service_key(service))
-        collect_checks(instance, instances, visited, checks);
-    }
+    const auto checks = checks_of(service, instances);
     if (checks.empty()) return {.unhealthy = service + " is not registered with a check", .unchecked = service};
     for (const api::LocalCheck* check : checks) {
       const Duration age = duration_of(check->age_ms);
@@ -54,6 +61,23 @@ ServicesHealth health_of_services(const std::vector<std::string>& services,
     }
   }
   return health;
+}
+
+std::vector<std::string> warnings_on_slow_checks(const std::vector<std::string>& services,
+                                                 const std::vector<api::LocalInstance>& instances, Duration soak) {
+  std::vector<std::string> warnings;
+  if (soak == Duration{}) return warnings;  // only the first result is wanted
+  for (const std::string& service : services) {
+    for (const api::LocalCheck* check : checks_of(service, instances)) {
+      const Duration period = duration_of(check->period_ms);
+      if (period < soak) continue;
+      warnings.push_back("the check " + base::in_quotes(check->id) +
+                         (check->kind == "ttl" ? " has a TTL of " : " runs every ") + base::duration_text(period) +
+                         ", so a version can pass --soak " + base::duration_text(soak) +
+                         " although it fails after the first result; make the soak several times as long");
+    }
+  }
+  return warnings;
 }
 
 }  // namespace hearsay::cli

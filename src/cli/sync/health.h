@@ -19,4 +19,8 @@ struct ServicesHealth {
 ServicesHealth health_of_services(const std::vector<std::string>& services,
                                   const std::vector<api::LocalInstance>& instances);
 
+// A warning for each of their checks that is too slow to notice a failure during the soak.
+std::vector<std::string> warnings_on_slow_checks(const std::vector<std::string>& services,
+                                                 const std::vector<api::LocalInstance>& instances, Duration soak);
+
 }  // namespace hearsay::cli

@@ -201,6 +201,14 @@ Result<RolloutTask> ask_for_task(const ApiClient& client, StepRollout step, cons
   return send_step(client, step, std::chrono::seconds(5));
 }
 
+void warn_of_slow_checks(const ApiClient& client, const SyncOptions& options, Duration soak, DirSync& sync) {
+  if (options.healthy.empty()) return;
+  const auto local = client.call(api::kListInstances);
+  if (!local) return;
+  for (const std::string& warning : warnings_on_slow_checks(options.healthy, local->instances, soak))
+    sync.print_message("warning: " + warning);
+}
+
 // Templates follow the cluster meanwhile. False: interrupted.
 bool wait_for_next_step(const ApiClient& client, const StagedSource& source, const SyncOptions& options,
                         DirSync& sync, const console::Interrupts& interrupts) {
@@ -309,6 +317,7 @@ int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& 
       const bool is_passing = task.error().code == Errc::unreachable || task.error().code == Errc::timed_out;
       if (!is_passing && !has_begun) return report(terminal, source.command, task.error());
     }
+    if (task && !has_begun) warn_of_slow_checks(*client, options, *soak, sync);
     has_begun = has_begun || task;
     const Result<bool> has_worked = task ? follower.on_task(clock.now().steady, *task) : Failure(task.error());
     const std::string error = has_worked ? "" : describe(has_worked.error());

@@ -749,6 +749,7 @@ export interface LocalCheck {
   age_ms?: number;
   alias_of?: string;
   pending_ms?: number;
+  period_ms?: number;
 }
 export interface LocalInstance {
   id: string;
