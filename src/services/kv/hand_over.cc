@@ -1,6 +1,7 @@
 #include "services/kv/hand_over.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -51,6 +52,16 @@ std::string advice_on_identity(const Context& context, std::vector<std::string_v
   return "its role " + own->role.name + " may not write " + base::listed(keys, kKeysNamed) +
          ": write that again on a member that may, with any keys that were written together with it (and delete it "
          "there, if it is not wanted); `hearsay kv history KEY` there shows whether the rest has arrived";
+}
+
+// The same for records of rollouts, as the beginning of the advice.
+std::string why_records_are_refused(const Context& context, const std::vector<std::string_view>& records) {
+  if (context.keys == nullptr) return {};
+  const wire::Record* own = context.keys->own_certificate();
+  if (own == nullptr) return "this member is revoked, so it cannot ask the others; ";
+  const auto may_write = [&](std::string_view key) { return trust::allows(own->role, trust::kv_subject(key)); };
+  return std::ranges::all_of(records, may_write) ? ""
+                                                 : "its role " + own->role.name + " may no longer write them; ";
 }
 
 }  // namespace
@@ -233,15 +244,18 @@ std::vector<std::string_view> HandOver::keys_owed(const Context& context) const 
 Error HandOver::unconfirmed(const Context& context) const {
   std::vector<std::string_view> keys = keys_owed(context);
   // People must not write these.
-  const bool has_records = std::erase_if(keys, is_rollout_key) > 0;
+  std::vector<std::string_view> records;
+  std::ranges::copy_if(keys, std::back_inserter(records), is_rollout_key);
+  std::erase_if(keys, is_rollout_key);
   std::string cause = "no other member has confirmed the last writes of this member";
   std::vector<std::string> givers;
   for (const auto& [name, copied] : givers_) givers.push_back(name);
   if (!givers.empty()) cause += " or of those that have handed over to it (" + base::listed(givers) + ")";
   if (!keys.empty()) cause += ", such as " + base::listed(keys, kKeysNamed);
-  if (keys.empty() && has_records) {
+  if (keys.empty() && !records.empty()) {
     return {Errc::unreachable, cause + ", which are records of rollouts",
-            "see `hearsay rollout status` on a member that runs, and repeat an order that is missing there"};
+            why_records_are_refused(context, records) +
+                "see `hearsay rollout status` on a member that runs, and repeat an order that is missing there"};
   }
   if (std::string advice = advice_on_identity(context, keys); !advice.empty())
     return {Errc::unreachable, cause, std::move(advice)};

@@ -319,6 +319,17 @@ TEST_P(SignedWrites, a_hand_over_that_fails_names_only_the_keys_that_were_refuse
   EXPECT_TRUE(attempt(kWriter, HandOverWrites{}, 20s).answer.has_value());
 }
 
+TEST_P(SignedWrites, a_hand_over_that_fails_says_why_records_of_rollouts_were_refused) {
+  cut_off(kWriter);
+  ask(kFull, Certify{"n1", {"narrower", {"kv:app/permitted"}}});
+  cluster.run_for(10s);
+  ASSERT_TRUE(attempt(kWriter, WriteKv{{"_rollouts/app///orders/1", "attempt 1"}}, 5s).answer.has_value());
+  cluster.network().heal();
+  cluster.run_for(120s);
+  const Error error = attempt(kWriter, HandOverWrites{}, 20s).error.value_or(Error{});
+  EXPECT_TRUE(error.cure.starts_with("its role narrower may no longer write them; see")) << error.cure;
+}
+
 TEST_P(SignedWrites, a_revoked_member_says_why_nobody_confirms_its_writes) {
   cut_off(kWriter);
   ASSERT_TRUE(attempt(kWriter, WriteKv{{"app/a", "1"}}, 5s).answer.has_value());
