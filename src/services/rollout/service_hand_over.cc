@@ -37,15 +37,6 @@ bool is_last_running(const Context& context, const Departures& departures) {
   });
 }
 
-// Nobody believes a member without the permission, so it is no witness. But it may write the records, and must not
-// take an orderly end for a crash. So it is told if there are too few witnesses.
-bool can_only_listen(const Context& context, const std::string& prefix, MemberId id) {
-  const table::MemberTable& members = context.members;
-  return !members.is_self(id) && seems_running(members, id) &&
-         (members.is_far(id) || component::speaks_hearsay(context, id)) &&
-         permission_of(context, std::string(members.name(id)), prefix) == Permission::barred;
-}
-
 bool may_pass_on(const Context& context, const wire::RolloutHandOver& message) {
   return message.prefixes.empty() || std::ranges::any_of(message.prefixes, [&](const auto& ends) {
            return permission_of(context, context.config.name, std::string(ends.prefix)) != Permission::barred;
@@ -146,10 +137,10 @@ void Rollouts::continue_hand_over(Context& context) {
   if (!unprobed.empty()) registry_->request_probe(unprobed.front());
   HandOver::Witnesses witnesses{members_by_last_contact(context, is_witness), !unprobed.empty()};
   const auto is_listener = [&](MemberId id) {
-    return !is_witness(id) && can_only_listen(context, without_reports.prefix, id);
+    const auto is_listener_for = [&](const auto& entry) { return can_only_listen(context, entry.first, id); };
+    return !is_witness(id) && std::ranges::any_of(ends, is_listener_for);
   };
-  if (!ends.empty())
-    std::ranges::copy(members_by_last_contact(context, is_listener), std::back_inserter(witnesses.members));
+  std::ranges::copy(members_by_last_contact(context, is_listener), std::back_inserter(witnesses.members));
   if (hand_over_.proceed(context, witnesses, wire::encoded(message)) == HandOver::Next::write_records)
     write_last_records(context, ends);
 }

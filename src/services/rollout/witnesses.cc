@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "services/rollout/end_witness.h"
 #include "services/rollout/own_view.h"
 #include "services/rollout/permission.h"
 #include "wire/state.h"
@@ -18,6 +19,13 @@ bool can_bear_witness(const Context& context, const Facts& facts, MemberId id) {
   // A report shows that before the first probe does.
   const bool runs_hearsay = member.is_reporting || members.is_far(id) || component::speaks_hearsay(context, id);
   return runs_hearsay && !is_of_old_release && permission_of(context, name, facts.prefix) == Permission::allowed;
+}
+
+bool can_only_listen(const Context& context, const std::string& prefix, MemberId id) {
+  const table::MemberTable& members = context.members;
+  return !members.is_self(id) && seems_running(members, id) &&
+         (members.is_far(id) || component::speaks_hearsay(context, id)) &&
+         permission_of(context, std::string(members.name(id)), prefix) == Permission::barred;
 }
 
 std::vector<MemberId> members_by_last_contact(const Context& context,

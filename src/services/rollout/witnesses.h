@@ -16,6 +16,9 @@ inline constexpr std::size_t kWitnessesAsked = 3;
 
 // Only a member that may take part is believed, because its word lets a version go on to the next member.
 bool can_bear_witness(const component::Context& context, const Facts& facts, MemberId id);
+// Nobody believes a member without the permission, so it is no witness. But it may write the records, and must not
+// take an orderly end for a crash. So it is told if there are too few witnesses.
+bool can_only_listen(const component::Context& context, const std::string& prefix, MemberId id);
 // The member that was heard last is first, because others may be behind a cut.
 std::vector<MemberId> members_by_last_contact(const component::Context& context,
                                               const std::function<bool(MemberId)>& is_wanted);
