@@ -251,11 +251,13 @@ class Judge {
     });
     if (run_.orders.is_at_once || (has_share && !is_in_doubt))
       verdict_.may_begin = {queue_.order.begin(), open_end};
-    if (has_share && queue_.begun > 0 && !is_announced_by_outsider()) name_stage();
+    // A member beyond the stage may already have its confirmations, and the others may not see it.
+    const bool fits_into_stage = queue_.begun <= queue_.open();
+    if (has_share && queue_.begun > 0 && fits_into_stage && !is_announced_by_outsider()) name_stage();
     const bool follows_the_plan = !is_late_ && queue_.stage() > 1;
     if (follows_the_plan && needs_witness()) ask_witness();
     verdict_.is_confirmed =
-        run_.orders.is_at_once || (queue_.begun <= queue_.open() && (follows_the_plan || is_stage_confirmed()));
+        run_.orders.is_at_once || (fits_into_stage && (follows_the_plan || is_stage_confirmed()));
     if (!verdict_.is_confirmed && !verdict_.stage_id.empty()) list_missing_confirmations();
     has_share ? describe_stage({queue_.order.begin(), open_end}) : describe_missing_share();
   }

@@ -131,6 +131,13 @@ TEST_F(RolloutJudge, a_node_confirms_no_stage_while_a_member_outside_its_plan_ha
   EXPECT_EQ(verdict().stage_id, "");
 }
 
+TEST_F(RolloutJudge, a_node_confirms_no_stage_while_more_members_have_announced_a_turn_than_it_has_places) {
+  set("b", Phase::announced);
+  EXPECT_NE(verdict().stage_id, "");
+  set("a", Phase::announced);
+  EXPECT_EQ(verdict().stage_id, "");
+}
+
 TEST_F(RolloutJudge, a_late_member_waits_for_an_excluded_one_that_is_in_its_trial) {
   finish("abcd");
   Report& excluded = facts.members.at("f").report;
