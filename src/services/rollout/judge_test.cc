@@ -424,6 +424,9 @@ TEST_F(RolloutJudge, shutdowns_during_trials_are_allowed_as_far_as_other_members
   EXPECT_NE(verdict().due, Verdict::Due::halt);
   plan.excluded = {{"v", 1}, {"w", 1}};
   EXPECT_EQ(verdict().due, Verdict::Due::halt) << "the version is only not for them";
+  plan.excluded.erase("v");
+  facts.members["v"].report.excluded = "new";
+  EXPECT_EQ(verdict().due, Verdict::Due::halt) << "the plan had no room to say so";
   plan.returned = {"e"};
   plan.started["f"] = 7;
   facts.members.at("f").report.started = 8;  // it was back before any revision had missed it

@@ -271,8 +271,10 @@ std::size_t shutdowns_allowed(const Facts& facts, const Queue& queue) {
   fleet.insert(plan.order.begin(), plan.order.end());
   fleet.insert(plan.absent.begin(), plan.absent.end());
   const auto has_ended_otherwise = [&](const std::string& name) {
+    // The plan of a very large fleet does not name all excluded members.
+    const bool is_excluded = plan.excluded.contains(name) || facts.member(name).report.excluded == plan.version;
     return (plan.gone.contains(name) || has_returned(facts, name)) && !plan.interrupted.contains(name) &&
-           !plan.excluded.contains(name);
+           !is_excluded;
   };
   const auto ended = static_cast<std::size_t>(std::ranges::count_if(fleet, has_ended_otherwise));
   const std::size_t eighths = fleet.empty() ? 0 : 8 * ended / fleet.size();
