@@ -10,6 +10,8 @@ namespace hearsay::services::rollout {
 
 // For the report of a member that is up, and has just joined or restarted.
 inline constexpr Duration kReportWait = std::chrono::seconds(15);
+// For the keys of a member that has just returned.
+inline constexpr Duration kRecordsWait = std::chrono::seconds(5);
 
 enum class Presence : std::uint8_t {
   up,
@@ -111,6 +113,8 @@ struct Facts {
   // members.
   bool awaits_former = false;
   std::vector<std::string> own_unheard{};
+  // The agents without a sync that the plan names, or should name. One that has got a sync since is `removed`.
+  std::map<std::string, Presence> bystanders{};
   Participant unknown{};  // what member() returns for any other name; the core has no static objects
 
   const Participant& member(const std::string& name) const {

@@ -391,7 +391,19 @@ class Judge {
     say(State::done, "");
   }
 
+  void describe_missed_bystanders() {
+    const std::vector<std::string>& missed = queue_.missed_bystanders;
+    const auto is_down = [this](const std::string& name) { return facts_.bystanders.at(name) == Presence::down; };
+    const std::string reason =
+        "all members have restarted, and these agents may have given the version to new machines meanwhile: " +
+        base::listed(missed);
+    if (std::ranges::none_of(missed, is_down)) return say(State::running, reason + "; it waits to hear from them");
+    block(Cause::too_few_members, reason + "; start them, or use `hearsay rollout skip` for those that are gone");
+  }
+
   void describe_missing_share() {
+    if (!queue_.missed_bystanders.empty() && have_share(queue_.counted, facts_))
+      return describe_missed_bystanders();
     if (queue_.counted.empty())
       return block(Cause::too_few_members,
                    "no member is left that could try the version; they have gone, or its --tag excludes them");

@@ -456,6 +456,26 @@ TEST_F(RolloutJudge, members_that_were_all_away_wait_for_the_excluded_ones_that_
   EXPECT_TRUE(verdict().is_confirmed);
 }
 
+TEST_F(RolloutJudge, members_that_were_all_away_wait_for_most_agents_without_a_sync) {
+  Plan& plan = facts.present.plan.value();
+  plan.bystanders = {"x", "y", "z"};
+  facts.bystanders = {{"x", Presence::up}, {"y", Presence::down}, {"z", Presence::departed}};
+  plan.returned = {"a", "b", "c", "d", "e"};
+  EXPECT_EQ(allowed(), "a") << "f has been up all along";
+  EXPECT_EQ(verdict().due, Verdict::Due::nothing);
+  plan.returned.insert("f");
+  EXPECT_EQ(allowed(), "");
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::too_few_members);
+  EXPECT_EQ(with_member_rows(facts, verdict()).members.back().name, "y");
+  EXPECT_EQ(revise_plan(facts).bystanders, (std::set<std::string>{"x", "y"}));
+
+  facts.bystanders["y"] = Presence::unsure;
+  EXPECT_EQ(allowed(), "");
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::running);
+  facts.present = run_after({"web/", ControlRollout::Action::skip, "y"}, facts, verdict()).value();
+  EXPECT_EQ(allowed(), "a");
+}
+
 TEST_F(RolloutJudge, half_of_the_members_begin_only_once_the_writer_is_known_to_be_on_their_side) {
   set("def", Presence::unsure);
   set("a", Phase::announced);

@@ -96,6 +96,9 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
   for (const std::string& name : facts.missed) {
     if (facts.former.contains(name)) add(name, 0);
   }
+  if (rollout.state == Rollout::State::blocked) {
+    for (const std::string& name : queue.missed_bystanders) add(name, 0);
+  }
   // A sync of release 0.4 does not go back without its agent.
   for (const auto& [name, member] : facts.members) {
     const bool keeps_it =

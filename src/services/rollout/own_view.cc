@@ -25,11 +25,6 @@ std::vector<std::string> missed_members(const Context& context, const Facts& fac
   return names;
 }
 
-// The table has this member from the peers that this node has saved, and nobody has said more about it.
-bool is_only_saved(const Context& context, const std::string& name) {
-  return context.members.row(context.members.find(name)).incarnation == 0;
-}
-
 // The saved peers still have members that left while this node was down.
 bool has_left_unseen(const Context& context, const Facts& facts, const FormerParticipants& former,
                      const std::string& name) {
@@ -123,7 +118,6 @@ bool may_lack_reports(const Context& context, const Facts& facts) {
 
 // A member that returns may have the only copy of the plan, and its report arrives before its keys.
 bool may_await_plan(const Context& context, const Facts& facts) {
-  constexpr Duration kRecordsWait = std::chrono::seconds(5);
   return std::ranges::any_of(facts.members, [&](const auto& entry) {
     const auto& [name, member] = entry;
     return name != context.config.name && member.report.is_resumed() && member.reporting_for < kRecordsWait;
@@ -286,6 +280,10 @@ bool is_seen(const table::MemberTable& members, MemberId id) {
 bool is_seen(const table::MemberTable& members, const std::string& name) {
   const MemberId id = members.find(name);
   return id.valid() && is_seen(members, id);
+}
+
+bool is_only_saved(const Context& context, const std::string& name) {
+  return context.members.row(context.members.find(name)).incarnation == 0;
 }
 
 // An operator has said to continue. Orders from before this node's start may also be from before its leave.

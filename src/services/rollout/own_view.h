@@ -13,6 +13,9 @@ using component::Context;
 // The member is alive, and this node can reach it.
 bool is_seen(const table::MemberTable& members, MemberId id);
 bool is_seen(const table::MemberTable& members, const std::string& name);
+// The table has this member from the peers that this node has saved, and nobody has said more about it.
+// REQUIRES: the table has it.
+bool is_only_saved(const Context& context, const std::string& name);
 
 Duration uptime_of(const Context& context);
 

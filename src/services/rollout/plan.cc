@@ -17,6 +17,13 @@ void append_member(Plan& plan, const std::string& name, const Participant& membe
     plan.started[name] = member.report.started;
 }
 
+void update_bystanders(Plan& plan, const Facts& facts) {
+  for (const auto& [name, presence] : facts.bystanders) {
+    if (presence == Presence::up) plan.bystanders.insert(name);
+    if (presence == Presence::departed || presence == Presence::removed) plan.bystanders.erase(name);
+  }
+}
+
 class Revision {
  public:
   Revision(const Facts& facts, const Queue& queue) : facts_(facts), queue_(queue) {}
@@ -43,6 +50,9 @@ class Revision {
     add_outsiders();
     stop_counting_the_departed();
     forget_outdated_ends();
+    // Only when it matters or costs no further write, because a rollout is blocked while nobody can revise its
+    // plan.
+    if (queue_.were_all_away || plan_ != facts_.present.plan) update_bystanders(plan_, facts_);
     return plan_;
   }
 
@@ -250,6 +260,7 @@ Plan make_plan(const Facts& facts) {
   for (const auto& [share_before, hash, name] : places) append_member(plan, name, facts.member(name));
   plan.absent.insert(facts.former.begin(), facts.former.end());
   for (const std::string& name : plan.order) plan.absent.erase(name);
+  update_bystanders(plan, facts);
   return plan;
 }
 
@@ -260,6 +271,7 @@ Plan plan_with_ends(const Facts& facts, const EndsByName& ends) {
   };
   std::ranges::for_each(plan.order, maybe_note);
   std::ranges::for_each(plan.absent, maybe_note);
+  update_bystanders(plan, facts);
   return plan;
 }
 

@@ -66,6 +66,18 @@ std::vector<std::string> steady_excluded_members(const Facts& facts) {
   return names;
 }
 
+std::vector<std::string> missed_bystanders(const Facts& facts) {
+  std::vector<std::string> missed;
+  std::size_t up = 0;
+  for (const auto& [name, presence] : facts.bystanders) {
+    if (!facts.present.plan.value().bystanders.contains(name) || facts.is_skipped(name)) continue;
+    if (presence == Presence::up) ++up;
+    if (presence == Presence::down || presence == Presence::unsure) missed.push_back(name);
+  }
+  if (up > missed.size()) missed.clear();
+  return missed;
+}
+
 // Once a member runs the version, it is watched, so no other part of the cluster can begin without it.
 void find_steady_members(Queue& queue, const Facts& facts) {
   const std::string trial = facts.present.trial();
@@ -87,6 +99,8 @@ void find_steady_members(Queue& queue, const Facts& facts) {
   };
   std::ranges::copy_if(queue.counted, std::back_inserter(queue.steady), is_steady);
   if (is_any_back && queue.steady.empty()) queue.steady = steady_excluded_members(facts);
+  queue.were_all_away = is_any_back && queue.steady.empty();
+  if (queue.were_all_away) queue.missed_bystanders = missed_bystanders(facts);
 }
 
 // Sorts the queue, and fills in its numbers.
@@ -114,7 +128,8 @@ void arrange(Queue& queue, const Facts& facts, const Run& run, const std::string
   std::ranges::sort(passed_ago, std::greater());
   queue.stage_age = queue.stage() == 1 ? facts.version_age : passed_ago[queue.ends[queue.stage() - 2] - 1];
   queue.reachable = count_up(queue.counted, facts);
-  queue.has_share = have_share(queue.counted, facts) && (queue.steady.empty() || have_share(queue.steady, facts));
+  queue.has_share = have_share(queue.counted, facts) && (queue.steady.empty() || have_share(queue.steady, facts)) &&
+                    queue.missed_bystanders.empty();
 }
 
 }  // namespace

@@ -29,6 +29,9 @@ struct Queue {
   // share among themselves as well, because members that return on one side of a partition no longer count on the
   // other. If there are none, the members that the version is not for stand in for them.
   std::vector<std::string> steady{};
+  bool were_all_away = false;  // there are no such members either
+  // Then more than half of the plan's bystanders must be up. Otherwise these are the ones that are not.
+  std::vector<std::string> missed_bystanders{};
 
   // From 1.
   std::uint32_t stage_at(std::size_t place) const;

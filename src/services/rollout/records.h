@@ -161,6 +161,7 @@ struct Plan {
   std::map<std::string, std::uint64_t> ended{};
   // Report::started of those in `gone` that keep running, because the version is only not for them.
   std::map<std::string, std::uint64_t> excluded{};
+  std::set<std::string> bystanders{};  // a few agents without a sync that have not ended (bystanders.h)
   bool operator==(const Plan&) const = default;
   void each(auto field) {
     field("version", version);
@@ -175,6 +176,7 @@ struct Plan {
     field("returned", returned);
     field("ended", ended);
     field("excluded", excluded);
+    field("bystander", bystanders);
     field("invited", invited);
     field("interrupted", interrupted);
   }

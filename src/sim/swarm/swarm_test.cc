@@ -363,6 +363,30 @@ TEST(Swarm, a_fleet_that_has_stopped_at_once_continues_its_rollout_without_a_mem
   EXPECT_LT(done_at, seconds(23 + 75));
 }
 
+// Only n1, which has no sync, runs while a new machine dies of the version. It is down when the others return.
+TEST(Swarm, a_fleet_that_returns_waits_for_the_agent_that_has_outlived_it) {
+  using std::chrono::milliseconds;
+  using std::chrono::seconds;
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    ClusterPlan plan;
+    plan.seed = seed;
+    plan.nodes = 4;
+    plan.without_sync = 1;
+    plan.data_dirs = true;
+    plan.duration = plan.patience = seconds(200);
+    if (seed % 2 == 0) plan.config.family = Family::heartbeat;
+    plan.faults = {{.what = Fault::What::deadly_rollout, .at = seconds(20), .lasts = seconds(170), .place = 1},
+                   {.what = Fault::What::join_storm, .at = seconds(25), .count = 1},
+                   {.what = Fault::What::stop, .at = seconds(90), .lasts = seconds(80), .place = 1}};
+    for (const Place place : {0u, 2u, 3u}) {
+      Fault stop{.what = Fault::What::stop, .at = seconds(20) + milliseconds(900), .lasts = seconds(80)};
+      stop.place = place;
+      plan.faults.push_back(stop);
+    }
+    for (const auto& what : judge(plan).wrong) ADD_FAILURE() << "seed " << seed << ": " << what;
+  }
+}
+
 // No operator helps in these plans, and the checker allows no halt of a good version.
 TEST(Swarm, machines_that_come_leave_and_shut_down_neither_halt_nor_block_a_rollout) {
   using std::chrono::seconds;

@@ -1,0 +1,15 @@
+// Agents without a sync take no turns. But while all participants are away, they give the version to new machines,
+// and record what happens to those. So the plan names a few of them, and participants that return wait for most of
+// these (Queue::missed_bystanders).
+#pragma once
+
+#include "services/rollout/facts.h"
+#include "services/rollout/former_participants.h"
+#include "services/service.h"
+
+namespace hearsay::services::rollout {
+
+// Fills in Facts::bystanders. REQUIRES: Facts::members and the records are up to date.
+void find_bystanders(const component::Context& context, const FormerParticipants& former, Facts& facts);
+
+}  // namespace hearsay::services::rollout
