@@ -42,6 +42,11 @@ void EndWitness::on_report(const Context& context, MemberId id, const Participan
     outlived_incarnation_ = farewell_->incarnation;
     farewell_.reset();
   }
+  if (id.valid() && member.is_known() && report.started > member.report.started) {
+    const table::Row& row = context.members.row(id);
+    if (!table::is_up(row.verdict) && row.incarnation == reported_in_)
+      unlisted_run_ = {row.incarnation, context.now.steady};
+  }
   if (report != member.report) crash_ = Crash::none;
   reported_at_ = context.now.steady;
   if (id.valid()) reported_in_ = context.members.row(id).incarnation;
@@ -90,6 +95,11 @@ bool EndWitness::on_told(const Context& context, MemberId id, const Participant&
   note_farewell(context.now.steady, member, id.valid() ? context.members.row(id).incarnation : last_incarnation_,
                 true);
   return true;
+}
+
+bool EndWitness::is_table_behind(const table::Row& row, Time now) const {
+  return unlisted_run_ && unlisted_run_->old_incarnation == row.incarnation && !table::is_up(row.verdict) &&
+         now - unlisted_run_->reported_at < kReportWait;
 }
 
 void EndWitness::note_farewell(Time now, const Participant& member, std::uint32_t incarnation, bool is_announced) {

@@ -37,6 +37,8 @@ class EndWitness {
   bool has_ended_in_order() const { return has_ended_in_order_; }
   // It went down in its trial, and its next run has shut down without a word on that.
   bool has_hidden_crash() const { return crash_ == Crash::never_reported; }
+  // A later run has just reported, but the table still has the end of the one before.
+  bool is_table_behind(const table::Row& row, Time now) const;
   // Its incarnation when it was last there.
   std::uint32_t last_incarnation() const { return last_incarnation_; }
 
@@ -52,6 +54,11 @@ class EndWitness {
     bool is_announced = false;
     Time heard_at{};
   };
+  // The member has reported from a new run while the table had it as down in this incarnation.
+  struct UnlistedRun {
+    std::uint32_t old_incarnation = 0;
+    Time reported_at{};
+  };
   void note_farewell(Time now, const Participant& member, std::uint32_t incarnation, bool is_announced);
   bool is_back(Time now, const Participant& member, std::uint32_t incarnation) const;
 
@@ -59,6 +66,7 @@ class EndWitness {
   std::optional<Farewell> farewell_;
   // The table still has the end of this incarnation, but reports show that the member has run since.
   std::optional<std::uint32_t> outlived_incarnation_;
+  std::optional<UnlistedRun> unlisted_run_;
   bool has_ended_in_order_ = false;
   bool has_vouched_for_end_ = false;
   Crash crash_ = Crash::none;

@@ -171,6 +171,9 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   Presence presence = presence_of(members, sighting, member, seen, now - absent_since);
   if (presence == Presence::down && has_reported_behind_cut(context, id, seen.changed_at))
     presence = Presence::unsure;
+  const bool seems_silent = presence == Presence::down || presence == Presence::removed;
+  if (seems_silent && member.is_reporting && seen.end.is_table_behind(members.row(id), now))
+    presence = Presence::unsure;
   member.lacks_result =
       presence == Presence::departed && !members.is_self(id) && lacks_result_of_trial(facts, member, seen.end);
   // Meanwhile this node asks the others (missed_ends.h).

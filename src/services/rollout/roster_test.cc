@@ -157,6 +157,17 @@ TEST_F(RolloutRosterInTrial, a_report_from_before_a_shutdown_does_not_make_the_n
   EXPECT_TRUE(halts());
 }
 
+TEST_F(RolloutRosterInTrial, a_report_that_overtakes_the_news_of_its_members_return_halts_nothing_for_a_while) {
+  hear(table::DeadClaim{"n2", Incarnation{1}, "n2"});
+  tell("n2", {.run = 7, .has_left = true, .is_announced = true});
+  steady += std::chrono::seconds(8);
+  soak(8);
+  EXPECT_EQ(facts.member("n2").presence, Presence::unsure);
+  steady += kReportWait;
+  roster.refresh(context(), facts);
+  EXPECT_TRUE(halts()) << "it may have died of the version at once";
+}
+
 TEST_F(RolloutRosterInTrial, a_member_that_another_edition_of_the_plan_does_not_mention_still_counts) {
   facts.present.plan = Plan{.version = "new", .stages = "1", .order = {"n2"}};
   roster.refresh(context(), facts);

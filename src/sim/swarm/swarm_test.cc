@@ -96,6 +96,7 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {305454, "excluded members had outlived the others, and had given the version to a new machine"},
       {327121, "a late member left its turn for a newer version, and the next one got the unproven one, too"},
       {335642, "the only member that kept running lacked the permission, so nobody handed over to it"},
+      {351171, "a member had left and returned, and its new report came before the news of its return"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
