@@ -15,11 +15,16 @@ namespace {
 
 // More restarts during one trial are no coincidence.
 constexpr std::uint32_t kInterruptionsMax = 2;
+// Before the last try, so that restarts which have nothing to do with the version do not halt it.
+constexpr Duration kCalmBeforeLastTry = std::chrono::seconds(30);
 
 // Without the output of the check, which may change with every run, and would be gossiped each time.
 constexpr const char* kStillUnhealthy = "it has gone back, but its service is not healthy";
 constexpr const char* kAwaitsCheck =
     "its soak has not begun, because no check has run since it applied the version";
+
+constexpr const char* kAwaitsCalm =
+    "it has ended twice while it tried the version, so it first runs for 30s without it";
 
 // Makes every transition between phases. False: the event means nothing in the present one.
 bool apply_event(Report& report, Event event) {
@@ -150,6 +155,7 @@ void Session::judge_crash(const Input& in) {
 // may be replaced within a second.
 void Session::on_start(WallTime now) {
   const auto unix_ms = std::max<std::int64_t>(now.time_since_epoch() / std::chrono::milliseconds(1), 0);
+  running_since_ = kNever;
   report_.resumed_from = report_.first_start();
   report_.started = std::max(report_.started + 1, static_cast<std::uint64_t>(unix_ms));
 }
@@ -190,6 +196,7 @@ void Session::move(const Input& in, Event event) {
 
 RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts, const Verdicts& verdicts) {
   const Input in{now, step, facts, verdicts};
+  running_since_ = std::min(running_since_, now);
   notice_gap(in);
   const std::string had = report_.has;
   take_result(step);
@@ -434,6 +441,12 @@ void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
   report_.is_late = is_late && report_.phase != Phase::waiting;
 }
 
+// Another end would halt the version. That is a sign of its fault only if the machine stays up without it.
+bool Session::awaits_calm(const Input& in) const {
+  return report_.phase == Phase::waiting && !next_.empty() && report_.interruptions >= kInterruptionsMax &&
+         in.now - running_since_ < kCalmBeforeLastTry && !in.facts.shown().orders.is_at_once;
+}
+
 void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict) {
   const StepRollout& step = in.step;
   next_ = run.version;
@@ -449,7 +462,8 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
   const bool is_ready = is_prepared ? step.not_ready.empty() : !step.prepared;
   // It cannot speak for a change that it does not get. After the stages it catches up like any other.
   const bool stands_aside = is_excluded && &run == &in.facts.present;
-  if (!verdict.may_begin.contains(self_) || !is_ready || stands_aside) return move(in, Event::withdrawal);
+  if (!verdict.may_begin.contains(self_) || !is_ready || stands_aside || awaits_calm(in))
+    return move(in, Event::withdrawal);
   if (report_.phase == Phase::waiting) return move(in, Event::turn);
   if (!verdict.is_confirmed || verdict.unheard.contains(self_) || in.now - since_ < kAnnouncement) return;
   move(in, Event::confirmed);
@@ -515,7 +529,7 @@ void Session::write_note(const Input& in) {
   const bool waits_for_turn = report_.phase == Phase::waiting && is_prepared_for(step, in.facts, next_);
   const bool cannot_begin = !task_.id.empty() && !is_done(step) && step.prepared == task_.version;
   const bool is_held_up = !step.not_ready.empty() && (waits_for_turn || cannot_begin);
-  report_.is_held_up = is_held_up || in.facts.lacks_room;
+  report_.is_held_up = is_held_up || awaits_calm(in) || in.facts.lacks_room;
   report_.is_stuck = (is_held_up && step.is_stuck) || in.facts.lacks_room;
   if (report_.phase == Phase::failed) return;
   report_.note = is_done(step) ? step.fault : "";
@@ -524,6 +538,7 @@ void Session::write_note(const Input& in) {
   const bool was_checked_since = step.health_age <= in.now - has_since_;
   if (has_gone_back && was_checked_since && !step.unhealthy.empty()) report_.note = kStillUnhealthy;
   if (report_.phase == Phase::soaking) report_.note = awaits_first_check(in) ? kAwaitsCheck : step.unhealthy;
+  if (awaits_calm(in)) report_.note = kAwaitsCalm;
   if (is_held_up) report_.note = step.not_ready;
   if (in.facts.lacks_room) report_.note = "its agent has no room for all keys (kv.bytes_max)";
   report_.note = base::with_ellipsis(report_.note, kReasonBytesMax);

@@ -79,6 +79,7 @@ class Session {
   void begin_without_turn(const Input& in, const Run& run);
   bool follows_late_turns(const Input& in) const;
   void follow(const Input& in, const Run& run, const Verdict& verdict);
+  bool awaits_calm(const Input& in) const;
   void take_turn(const Input& in, const Run& run, const Verdict& verdict);
   void bear_witness(const Input& in);
   RolloutTask choose_task(const Input& in) const;
@@ -96,6 +97,7 @@ class Session {
   Time task_deadline_ = kNever;             // heartbeats do not move it
   Time task_given_at_{};                    // the first time
   bool has_done_a_task_ = false;            // the process that took the last step
+  Time running_since_ = kNever;             // the first step after the last start
   Time since_{};                            // of the phase
   Time has_since_{};                        // the version in Report::has
   Time heard_at_{};                         // without a turn, a version is applied no earlier

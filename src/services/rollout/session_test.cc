@@ -191,6 +191,23 @@ TEST_F(RolloutSession, a_shutdown_during_a_trial_goes_back_and_is_no_failure) {
   EXPECT_EQ(run(5), "new");
 }
 
+TEST_F(RolloutSession, a_third_shutdown_is_a_failure_only_if_the_machine_stays_up_without_the_version) {
+  const auto shut_down_after = [this](int seconds) {
+    const std::string had = run(seconds);
+    sync->last_step();
+    sync->finish();
+    reboot();
+    return had;
+  };
+  for (int ends = 0; ends < 2; ++ends) EXPECT_EQ(shut_down_after(10), "new");
+  for (int ends = 0; ends < 5; ++ends) EXPECT_EQ(shut_down_after(25), "old");
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::running);
+  EXPECT_TRUE(verdict().rollout.reason.starts_with("a: it has ended twice"));
+  EXPECT_EQ(shut_down_after(40), "new");
+  run(1);
+  EXPECT_EQ(own().phase, Phase::failed);
+}
+
 TEST_F(RolloutSession, a_shutdown_keeps_a_version_that_has_passed_but_not_one_that_soaks_again) {
   const auto shut_down = [this] {
     sync->last_step();

@@ -97,6 +97,8 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {327121, "a late member left its turn for a newer version, and the next one got the unproven one, too"},
       {335642, "the only member that kept running lacked the permission, so nobody handed over to it"},
       {351171, "a member had left and returned, and its new report came before the news of its return"},
+      {351855, "a member was restarted three times in a few seconds, and the version was blamed"},
+      {218603, "the same"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
