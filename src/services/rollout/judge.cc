@@ -152,7 +152,7 @@ class Judge {
       if (phase_with_version(member) == Phase::failed && !is_skipped(name))
         return failure_of(name, name + ": " + member.report.note);
       const Report& report = member.report;
-      if (report.trial == trial_ && !report.failure.empty() && !is_skipped(report.lost))
+      if (report.witnessed_trial() == trial_ && !report.failure.empty() && !is_skipped(report.lost))
         return failure_of(report.lost, report.failure);
       if (report.unknown_trial == trial_ && !is_skipped(name))
         return failure_of(name, name + ": " + report.unknown_failure);
@@ -177,7 +177,8 @@ class Judge {
     for (const auto& [name, witness] : facts_.members) {
       // A witness that is down cannot take its word back, so it counts only for a member without a report.
       const bool is_believed = witness.is_up() || !facts_.member(witness.report.lost).is_known();
-      if (!is_late_ && is_believed && witness.report.trial == trial_) named_by_others.insert(witness.report.lost);
+      if (!is_late_ && is_believed && witness.report.witnessed_trial() == trial_)
+        named_by_others.insert(witness.report.lost);
     }
     for (const auto& [name, member] : facts_.members) {
       // This node may have missed a farewell that the plan's author has heard.

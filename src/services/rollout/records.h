@@ -76,12 +76,14 @@ struct Report {
   bool misses_members = false;          // by its own count, it misses most members
   bool awaits_former = false;           // see Facts::awaits_former
   std::vector<std::string> unheard{};   // ... and Facts::own_unheard
-  std::string lost{};                   // a member that went down during this trial, or has failed
+  std::string lost{};                   // a member that went down during a trial, or has failed
   std::string failure{};                // what that one has reported, until the halt is recorded
+  std::string lost_in{};                // the trial of both, unless that is `trial`
   std::vector<std::string> confirms{};  // Verdict::stage_id and announcements
 
   bool is_resumed() const { return resumed_from != 0; }
   std::uint64_t first_start() const { return is_resumed() ? resumed_from : started; }
+  const std::string& witnessed_trial() const { return lost_in.empty() ? trial : lost_in; }
   // It has other files than those of its trial.
   bool can_go_back() const { return !is_new || fallback == kLocalVersion; }
   bool operator==(const Report&) const = default;
@@ -121,6 +123,7 @@ struct Report {
     field("unheard", unheard);
     field("lost", lost);
     field("failure", failure);
+    field("lost_in", lost_in);
     field("confirms", confirms);
   }
 };

@@ -474,13 +474,26 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
   had_contact_ = !in.facts.is_cut_off;
 }
 
+// The member that has failed may be gone before one comes that may write the record. This one may itself follow the
+// other version meanwhile.
+void Session::pass_on_failure(const Input& in) {
+  const auto has_unrecorded_failure = [](const Verdict& verdict) {
+    return verdict.due == Verdict::Due::halt && !verdict.failure.is_by_silence;
+  };
+  const Verdicts& verdicts = in.verdicts;
+  const bool is_about_late_turns = has_unrecorded_failure(verdicts.late) &&
+                                   !has_unrecorded_failure(verdicts.present) && verdicts.present.lost.empty();
+  const Verdict& verdict = is_about_late_turns ? verdicts.late : verdicts.present;
+  const std::string trial = (is_about_late_turns ? in.facts.good : in.facts.present).trial();
+  report_.failure = has_unrecorded_failure(verdict) ? verdict.failure.failure : "";
+  report_.lost = has_unrecorded_failure(verdict) ? verdict.failure.member : verdict.lost;
+  const bool has_news = !report_.lost.empty() || !report_.failure.empty();
+  report_.lost_in = has_news && trial != report_.trial ? trial : "";
+}
+
 void Session::bear_witness(const Input& in) {
-  // The member that has failed may be gone before one comes that may write the record.
+  pass_on_failure(in);
   const Verdict& present = in.verdicts.present;
-  const bool is_same_trial = report_.trial == in.facts.present.trial();
-  const bool is_unrecorded = is_same_trial && present.due == Verdict::Due::halt && !present.failure.is_by_silence;
-  report_.failure = is_unrecorded ? present.failure.failure : "";
-  report_.lost = is_unrecorded ? present.failure.member : present.lost;
   report_.confirms.clear();
   if (present.witness == self_) report_.confirms = present.announcements;
   for (const Verdict* verdict : {&in.verdicts.present, &in.verdicts.late}) {

@@ -81,6 +81,7 @@ class Session {
   void follow(const Input& in, const Run& run, const Verdict& verdict);
   bool awaits_calm(const Input& in) const;
   void take_turn(const Input& in, const Run& run, const Verdict& verdict);
+  void pass_on_failure(const Input& in);
   void bear_witness(const Input& in);
   RolloutTask choose_task(const Input& in) const;
   RolloutTask fallback_task(const Input& in) const;

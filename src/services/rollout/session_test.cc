@@ -169,6 +169,19 @@ TEST_F(RolloutSession, a_late_member_that_has_failed_still_says_so_while_it_foll
   EXPECT_EQ(own().halted_trial, "");
 }
 
+TEST_F(RolloutSession, it_passes_on_the_unrecorded_failure_of_a_late_member) {
+  Report& late = facts.members.at("f").report;
+  late.trial = facts.good.trial();
+  late.phase = Phase::failed;
+  late.note = "web is critical";
+  run(1);
+  facts.members.erase("f");  // as on a node that has started since it left
+  const Verdict verdict = judge(facts).late;
+  EXPECT_EQ(verdict.due, Verdict::Due::halt);
+  EXPECT_EQ(verdict.failure.failure, "f: web is critical");
+  EXPECT_NE(judge(facts).present.due, Verdict::Due::halt);
+}
+
 TEST_F(RolloutSession, a_crash_after_passing_is_a_failure_only_if_the_rollout_was_not_done) {
   run(40);
   reboot();
