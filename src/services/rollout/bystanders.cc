@@ -33,7 +33,8 @@ Presence presence_of(const Context& context, const FormerParticipants& former, c
   const bool has_left = table::is_leaving_or_left(row) && !is_only_forgotten(members, id);
   if (has_left || members.has_said_farewell(id)) return Presence::departed;
   if (!is_seen(members, id)) return Presence::down;
-  return context.now.steady - row.status_since < kRecordsWait ? Presence::unsure : Presence::up;
+  // Its keys must arrive, and it may first have to add new machines from its saved list to the plan.
+  return context.now.steady - row.status_since < kReportWait ? Presence::unsure : Presence::up;
 }
 
 bool has_place_in(const Plan& plan, const std::string& name) {

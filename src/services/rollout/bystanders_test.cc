@@ -42,7 +42,7 @@ TEST_F(RolloutBystanders, one_that_returns_counts_only_when_its_keys_have_had_ti
   EXPECT_EQ(presence_after({}), Presence::down) << "a new machine cannot tell";
   add(2);
   EXPECT_EQ(presence_after({}), Presence::unsure);
-  EXPECT_EQ(presence_after(kRecordsWait), Presence::up);
+  EXPECT_EQ(presence_after(kReportWait), Presence::up);
   submit(table::DeadClaim{"n2", Incarnation{1}, "n3"});
   EXPECT_EQ(presence_after({}), Presence::down);
 }

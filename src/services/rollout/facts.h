@@ -10,8 +10,6 @@ namespace hearsay::services::rollout {
 
 // For the report of a member that is up, and has just joined or restarted.
 inline constexpr Duration kReportWait = std::chrono::seconds(15);
-// For the keys of a member that has just returned.
-inline constexpr Duration kRecordsWait = std::chrono::seconds(5);
 
 enum class Presence : std::uint8_t {
   up,
