@@ -187,8 +187,11 @@ class Revision {
       const Participant& member = facts_.member(name);
       if (queue_.passed == 0 && !plan_.absent.contains(name) && !plan_.gone.contains(name))
         plan_.added.insert(name);
-      if (!member.may_be_up() && !plan_.removed.contains(name)) plan_.absent.insert(name);
-      if (!member.is_up() || !(has_room || is_trying(member.phase_in(trial_)))) continue;
+      const bool gets_place = member.is_up() && (has_room || is_trying(member.phase_in(trial_)));
+      // It is next if the others end, and those may then return with this edition.
+      const bool is_next = !gets_place && plan_.added.contains(name) && !member.report.is_resumed();
+      if ((!member.may_be_up() || is_next) && !plan_.removed.contains(name)) plan_.absent.insert(name);
+      if (!gets_place) continue;
       append_member(plan_, name, member);
       if (member.report.is_resumed() && !plan_.absent.contains(name)) plan_.returned.insert(name);
       plan_.absent.erase(name);
@@ -262,6 +265,13 @@ Plan make_plan(const Facts& facts) {
   for (const std::string& name : plan.order) plan.absent.erase(name);
   update_bystanders(plan, facts);
   return plan;
+}
+
+bool is_left_to_newcomers(const Facts& facts, const std::string& self) {
+  const Plan& plan = facts.present.plan.value();
+  const auto is_up = [&](const std::string& name) { return name != self && facts.member(name).is_up(); };
+  return std::ranges::none_of(plan.order, is_up) && std::ranges::none_of(plan.absent, is_up) &&
+         std::ranges::any_of(planned_queue(facts).counted, is_up);
 }
 
 Plan plan_with_ends(const Facts& facts, const EndsByName& ends) {

@@ -149,7 +149,7 @@ struct Plan {
   std::string version{};
   std::string stages{};
   std::vector<std::string> order{};
-  std::set<std::string> absent{};       // they have lost their place, but still count towards the share
+  std::set<std::string> absent{};       // they have no place, but count towards the share
   std::set<std::string> gone{};         // they have ended in order, or the version is not for them
   std::set<std::string> interrupted{};  // they ended during their trial, before any had passed
   std::uint32_t invited = 0;   // this many at its head had their turn before one that had passed left or restarted

@@ -57,6 +57,9 @@ void Rollouts::on_command(Context& context, CommandId id, const HandOverRollouts
   if (trackers_.empty() && former_.ends().recent(context.now).empty())
     return done<HandOverRollouts>(context, id, {});
   maybe_save_ends(context);
+  if (command.is_leaving) {
+    for (auto& [key, tracker] : trackers_) tracker.maybe_add_newcomers_to_plan(context);
+  }
   hand_over_.begin(context, id, command, command.is_leaving ? error_of_unheard_leave(context) : std::nullopt);
   continue_hand_over(context);
 }

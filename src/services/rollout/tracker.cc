@@ -241,12 +241,23 @@ void Tracker::write_records(Context& context) {
   }
 }
 
+bool Tracker::can_revise_plan(const Context& context) const {
+  const bool may_write = delay(context).has_value() && facts_.blocked_by == Rollout::Cause::none;
+  return may_write && facts_.present.plan && !facts_.present.halt && !facts_.is_present_good();
+}
+
+void Tracker::maybe_add_newcomers_to_plan(Context& context) {
+  refresh(context);
+  if (!can_revise_plan(context) || !is_left_to_newcomers(facts_, context.config.name)) return;
+  const WriteKv write{std::vector{ledger.plan_change(facts_.present, revise_plan(facts_))}};
+  services_.on_command(context, Ask(CommandId{}, write));
+}
+
 void Tracker::write_last_records(Context& context, const EndsByName& ends) {
   refresh(context);
   const Run& run = facts_.present;
   const Verdict& verdict = verdicts_.present;
-  const bool may_write = delay(context).has_value() && facts_.blocked_by == Rollout::Cause::none;
-  if (!may_write || !run.plan || run.halt || facts_.is_present_good()) return;
+  if (!can_revise_plan(context)) return;
   std::vector<WriteKv> writes;
   if (verdict.due == Verdict::Due::halt && !verdict.failure.is_by_silence) {
     writes = ledger.writes_for(facts_, run, verdict);

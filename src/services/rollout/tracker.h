@@ -31,6 +31,8 @@ class Tracker {
   void update_with_own_view(const Context& context, EndsByName& ends);
   // This node ends, and has nobody to hand over to. Puts what only it knows into the records.
   void write_last_records(Context& context, const EndsByName& ends);
+  // This node leaves, and then forgets who takes part. If it starts again, only the plan can tell that.
+  void maybe_add_newcomers_to_plan(Context& context);
 
   // Brings the facts and verdicts up to date.
   void refresh(const Context& context);
@@ -54,6 +56,7 @@ class Tracker {
   void review(Context& context);
   void judge_again(const Context& context);
   bool is_halt_unsaved() const;
+  bool can_revise_plan(const Context& context) const;
   bool may_be_older_than_dated(const Context& context, const KvVersion& write) const;
   void read_values(const Context& context);
   std::string why_incomplete(const Context& context) const;

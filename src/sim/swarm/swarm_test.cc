@@ -99,6 +99,8 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {351171, "a member had left and returned, and its new report came before the news of its return"},
       {351855, "a member was restarted three times in a few seconds, and the version was blamed"},
       {218603, "the same"},
+      {363481,
+       "a new machine that had got no place yet died of the version, and the returning fleet overlooked it"},
       {364661, "the last witness of an unrecorded failure was a late member, and did not pass it on"},
   };
   for (const auto& [seed, why] : kFound) {
