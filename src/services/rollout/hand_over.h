@@ -27,7 +27,8 @@ class HandOver {
   // `if_unheard`: how the command ends if no member that keeps running answers.
   void begin(const component::Context& context, CommandId id, const HandOverRollouts& command,
              std::optional<Error> if_unheard);
-  // A member has appeared. If nobody has confirmed the last hand-over, it begins again, without a command.
+  // A member has appeared or returned. If nobody has confirmed the last hand-over, it begins again, without a
+  // command.
   void on_new_member(const component::Context& context);
   // Sends the message to the next of these members, or ends the commands. Call it at next_deadline().
   Next proceed(component::Context& context, const Witnesses& witnesses, ByteView message);

@@ -445,6 +445,7 @@ TEST_F(RolloutJudge, members_that_were_all_away_wait_for_the_excluded_ones_that_
   facts.former = {"f"};
   EXPECT_EQ(allowed(), "");
   EXPECT_NE(verdict().rollout.reason.find(": f; they may have continued"), std::string::npos);
+  EXPECT_EQ(with_member_rows(facts, verdict()).members.back().name, "f");
   facts.former.clear();
   excluded.report.started = 8;
   excluded.report.resumed_from = 7;

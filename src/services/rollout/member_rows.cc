@@ -97,6 +97,7 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
     if (facts.former.contains(name)) add(name, 0);
   }
   if (rollout.state == Rollout::State::blocked) {
+    for (const std::string& name : queue.steady) add(name, 0);
     for (const std::string& name : queue.missed_bystanders) add(name, 0);
   }
   // A sync of release 0.4 does not go back without its agent.

@@ -31,6 +31,11 @@ Report as_published(const component::Context& context, Report report) {
   return report;
 }
 
+bool may_have_started(const component::Outcome& outcome) {
+  return outcome.after == Status::alive && (outcome.appeared || outcome.raised || outcome.before != Status::alive ||
+                                            outcome.what == MemberChange::What::restarted);
+}
+
 Error error_of_other_holder(const std::string& prefix, const std::string& holder) {
   return {Errc::wrong_state, "this member takes part in " + prefix + " already, as " + base::in_quotes(holder),
           "stop that, and wait 10 s; if it has died during a task, start it again under the same name"};
@@ -221,9 +226,7 @@ void Rollouts::on_kv_changed(Context& context, const std::vector<std::string>& k
 void Rollouts::note_departure(const Context& context, const component::Outcome& outcome) {
   if (!context.members.contains(outcome.member)) return;
   const std::string_view name = context.members.name(outcome.member);
-  const bool may_be_new_run = outcome.appeared || outcome.raised || outcome.before != Status::alive ||
-                              outcome.what == MemberChange::What::restarted;
-  if (outcome.after == Status::alive && may_be_new_run) departures_.on_back(name);
+  if (may_have_started(outcome)) departures_.on_back(name);
   const bool has_left = outcome.after == Status::left && !is_only_forgotten(context.members, outcome.member);
   if (has_left || context.members.has_said_farewell(outcome.member))
     departures_.on_left(context.now.steady, std::string(name));
@@ -312,8 +315,8 @@ void Rollouts::on_outcome(Context& context, const component::Outcome& outcome) {
   }
   const bool has_joined_again = outcome.before != Status::alive && outcome.after == Status::alive;
   if (context.members.is_self(outcome.member) && has_joined_again && life_ != Life::running) begin_new_run(context);
-  // A leave takes some seconds, in which a new machine may find this node, and hear the leave without its result.
-  if (life_ != Life::running && outcome.appeared) hand_over_.on_new_member(context);
+  // An end takes a while, in which a member may start, and get this node's reports without the ends behind them.
+  if (life_ != Life::running && (outcome.appeared || may_have_started(outcome))) hand_over_.on_new_member(context);
   for (auto& [name, tracker] : trackers_) tracker.on_outcome(context, outcome);
 }
 

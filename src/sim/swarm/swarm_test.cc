@@ -102,6 +102,8 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {363481,
        "a new machine that had got no place yet died of the version, and the returning fleet overlooked it"},
       {364661, "the last witness of an unrecorded failure was a late member, and did not pass it on"},
+      {370084, "a member returned while the last witness of an end was shutting down, and was not told of it"},
+      {372235, "the status had no row for the excluded member that blocked a rollout"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
