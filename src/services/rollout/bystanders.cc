@@ -9,32 +9,35 @@
 namespace hearsay::services::rollout {
 namespace {
 
-// More than half of so many is easily reached, and the plan stays small.
-constexpr std::size_t kBystandersMax = 5;
+// Keeps the plan small where few members of a large cluster take part.
+constexpr std::size_t kBystandersMax = 256;
 
 // Without news of its own, this node goes by what its peers have told it.
-Presence presence_of_unmet(const Context& context, const FormerParticipants& former, const Facts& facts,
-                           const std::string& name) {
-  if (former.has_left_lately(name)) return Presence::departed;
-  if (context.members.find(name).valid()) return Presence::down;
-  if (context.members.arrival().missed > 0) return Presence::unsure;
+Bystander::State state_of_unmet(const Context& context, const FormerParticipants& former, const Facts& facts,
+                                const std::string& name) {
+  if (former.has_left_lately(name)) return Bystander::State::gone;
+  if (context.members.find(name).valid()) return Bystander::State::down;
+  if (context.members.arrival().missed > 0) return Bystander::State::awaited;
   // A saved peer gets no row if a member that has kept running says that it is gone.
-  return facts.has_saved_list ? Presence::departed : Presence::down;
+  return facts.has_saved_list ? Bystander::State::gone : Bystander::State::down;
 }
 
-Presence presence_of(const Context& context, const FormerParticipants& former, const Facts& facts,
-                     const std::string& name) {
-  if (facts.member(name).is_reporting) return Presence::removed;
+Bystander::State state_of(const Context& context, const FormerParticipants& former, const Facts& facts,
+                          const std::string& name, std::uint64_t planned_incarnation) {
+  if (facts.member(name).is_reporting) return Bystander::State::gone;
   const table::MemberTable& members = context.members;
   const MemberId id = members.find(name);
   if (!id.valid() || (!is_seen(members, id) && is_only_saved(context, name)))
-    return presence_of_unmet(context, former, facts, name);
+    return state_of_unmet(context, former, facts, name);
   const table::Row& row = members.row(id);
   const bool has_left = table::is_leaving_or_left(row) && !is_only_forgotten(members, id);
-  if (has_left || members.has_said_farewell(id)) return Presence::departed;
-  if (!is_seen(members, id)) return Presence::down;
-  // Its keys must arrive, and it may first have to add new machines from its saved list to the plan.
-  return context.now.steady - row.status_since < kReportWait ? Presence::unsure : Presence::up;
+  if (has_left || members.has_said_farewell(id)) return Bystander::State::gone;
+  if (!is_seen(members, id)) return Bystander::State::down;
+  const Duration known_for = context.now.steady - row.status_since;
+  if (row.incarnation == planned_incarnation)
+    return known_for < kRecordsWait ? Bystander::State::awaited : Bystander::State::steady;
+  // It may first have to add new machines from its saved list to the plan.
+  return known_for < kReportWait ? Bystander::State::awaited : Bystander::State::restarted;
 }
 
 bool has_place_in(const Plan& plan, const std::string& name) {
@@ -58,12 +61,16 @@ void find_bystanders(const Context& context, const FormerParticipants& former, F
   facts.bystanders.clear();
   if (facts.present.version.empty() || facts.is_present_good()) return;
   if (const auto& plan = facts.present.plan) {
-    for (const std::string& name : plan->bystanders)
-      facts.bystanders[name] = presence_of(context, former, facts, name);
+    for (const auto& [name, incarnation] : plan->bystanders)
+      facts.bystanders[name] = {state_of(context, former, facts, name, incarnation), incarnation};
+    // An agent that this node meets after its own restart may have missed as much as this node has.
+    if (facts.may_predate_start) return;
   }
   for (const MemberId id : context.members.order()) {
     if (facts.bystanders.size() >= kBystandersMax) break;
-    if (is_candidate(context, facts, id)) facts.bystanders.emplace(context.members.name(id), Presence::up);
+    if (is_candidate(context, facts, id))
+      facts.bystanders.emplace(context.members.name(id),
+                               Bystander{Bystander::State::steady, context.members.row(id).incarnation});
   }
 }
 

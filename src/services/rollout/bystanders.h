@@ -1,6 +1,6 @@
 // Agents without a sync take no turns. But while all participants are away, they give the version to new machines,
-// and record what happens to those. So the plan names a few of them, and participants that return wait for most of
-// these (Queue::missed_bystanders).
+// and record what happens to those. So the plan names them, and participants that return wait for those that may
+// have kept running (Queue::missed_bystanders).
 #pragma once
 
 #include "services/rollout/facts.h"

@@ -10,6 +10,8 @@ namespace hearsay::services::rollout {
 
 // For the report of a member that is up, and has just joined or restarted.
 inline constexpr Duration kReportWait = std::chrono::seconds(15);
+// For the keys of a member that this node has just met.
+inline constexpr Duration kRecordsWait = std::chrono::seconds(5);
 
 enum class Presence : std::uint8_t {
   up,
@@ -56,6 +58,19 @@ struct Participant {
   bool is_known() const { return !report.prefix.empty(); }
   bool has_departed() const { return presence == Presence::departed || (!is_known() && end); }
   Phase phase_in(const std::string& trial) const { return report.trial == trial ? report.phase : Phase::waiting; }
+};
+
+// An agent without a sync (bystanders.h).
+struct Bystander {
+  enum class State : std::uint8_t {
+    steady,     // it is up, in the incarnation that the plan names
+    restarted,  // it is up, but knows only what it has saved
+    awaited,    // it may still turn up, or what it knows is still on the way
+    down,
+    gone,  // it has left or shut down, or has got a sync
+  };
+  State state = State::down;
+  std::uint64_t incarnation = 0;
 };
 
 // The rollout of one version, with its records. The same values get another run after another good version.
@@ -111,8 +126,7 @@ struct Facts {
   // members.
   bool awaits_former = false;
   std::vector<std::string> own_unheard{};
-  // The agents without a sync that the plan names, or should name. One that has got a sync since is `removed`.
-  std::map<std::string, Presence> bystanders{};
+  std::map<std::string, Bystander> bystanders{};  // those that the plan names, or should name
   Participant unknown{};  // what member() returns for any other name; the core has no static objects
 
   const Participant& member(const std::string& name) const {

@@ -394,12 +394,16 @@ class Judge {
 
   void describe_missed_bystanders() {
     const std::vector<std::string>& missed = queue_.missed_bystanders;
-    const auto is_down = [this](const std::string& name) { return facts_.bystanders.at(name) == Presence::down; };
+    const auto is_down = [this](const std::string& name) {
+      return facts_.bystanders.at(name).state == Bystander::State::down;
+    };
     const std::string reason =
         "all members have restarted, and these agents may have given the version to new machines meanwhile: " +
         base::listed(missed);
     if (std::ranges::none_of(missed, is_down)) return say(State::running, reason + "; it waits to hear from them");
-    block(Cause::too_few_members, reason + "; start them, or use `hearsay rollout skip` for those that are gone");
+    block(Cause::too_few_members, reason +
+                                      "; it may have failed there, so start them, and use `hearsay rollout skip` "
+                                      "only for those that are gone");
   }
 
   void describe_missing_share() {

@@ -457,10 +457,12 @@ TEST_F(RolloutJudge, members_that_were_all_away_wait_for_the_excluded_ones_that_
   EXPECT_TRUE(verdict().is_confirmed);
 }
 
-TEST_F(RolloutJudge, members_that_were_all_away_wait_for_most_agents_without_a_sync) {
+TEST_F(RolloutJudge, members_that_were_all_away_wait_for_agents_without_a_sync_that_may_have_kept_running) {
+  using State = Bystander::State;
   Plan& plan = facts.present.plan.value();
-  plan.bystanders = {"x", "y", "z"};
-  facts.bystanders = {{"x", Presence::up}, {"y", Presence::down}, {"z", Presence::departed}};
+  plan.bystanders = {{"w", 1}, {"x", 1}, {"y", 1}, {"z", 1}};
+  facts.bystanders = {
+      {"w", {State::restarted}}, {"x", {State::restarted}}, {"y", {State::down}}, {"z", {State::gone}}};
   plan.returned = {"a", "b", "c", "d", "e"};
   EXPECT_EQ(allowed(), "a") << "f has been up all along";
   EXPECT_EQ(verdict().due, Verdict::Due::nothing);
@@ -468,9 +470,12 @@ TEST_F(RolloutJudge, members_that_were_all_away_wait_for_most_agents_without_a_s
   EXPECT_EQ(allowed(), "");
   EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::too_few_members);
   EXPECT_EQ(with_member_rows(facts, verdict()).members.back().name, "y");
-  EXPECT_EQ(revise_plan(facts).bystanders, (std::set<std::string>{"x", "y"}));
+  EXPECT_FALSE(revise_plan(facts).bystanders.contains("z"));
+  facts.bystanders["w"].state = facts.bystanders["x"].state = State::steady;
+  EXPECT_EQ(allowed(), "a");
 
-  facts.bystanders["y"] = Presence::unsure;
+  facts.bystanders["x"].state = State::restarted;
+  facts.bystanders["y"].state = State::awaited;
   EXPECT_EQ(allowed(), "");
   EXPECT_EQ(verdict().rollout.state, Rollout::State::running);
   facts.present = run_after({"web/", ControlRollout::Action::skip, "y"}, facts, verdict()).value();

@@ -118,7 +118,6 @@ bool may_lack_reports(const Context& context, const Facts& facts) {
 
 // A member that returns may have the only copy of the plan, and its report arrives before its keys.
 bool may_await_plan(const Context& context, const Facts& facts) {
-  constexpr Duration kRecordsWait = std::chrono::seconds(5);
   return std::ranges::any_of(facts.members, [&](const auto& entry) {
     const auto& [name, member] = entry;
     return name != context.config.name && member.report.is_resumed() && member.reporting_for < kRecordsWait;

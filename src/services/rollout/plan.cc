@@ -18,9 +18,9 @@ void append_member(Plan& plan, const std::string& name, const Participant& membe
 }
 
 void update_bystanders(Plan& plan, const Facts& facts) {
-  for (const auto& [name, presence] : facts.bystanders) {
-    if (presence == Presence::up) plan.bystanders.insert(name);
-    if (presence == Presence::departed || presence == Presence::removed) plan.bystanders.erase(name);
+  for (const auto& [name, bystander] : facts.bystanders) {
+    if (bystander.state == Bystander::State::steady) plan.bystanders.emplace(name, bystander.incarnation);
+    if (bystander.state == Bystander::State::gone) plan.bystanders.erase(name);
   }
 }
 

@@ -66,15 +66,17 @@ std::vector<std::string> steady_excluded_members(const Facts& facts) {
   return names;
 }
 
+// Those that have restarted cannot vouch for the time in which they were down themselves.
 std::vector<std::string> missed_bystanders(const Facts& facts) {
   std::vector<std::string> missed;
-  std::size_t up = 0;
-  for (const auto& [name, presence] : facts.bystanders) {
+  std::size_t steady = 0;
+  for (const auto& [name, bystander] : facts.bystanders) {
     if (!facts.present.plan.value().bystanders.contains(name) || facts.is_skipped(name)) continue;
-    if (presence == Presence::up) ++up;
-    if (presence == Presence::down || presence == Presence::unsure) missed.push_back(name);
+    if (bystander.state == Bystander::State::steady) ++steady;
+    if (bystander.state == Bystander::State::down || bystander.state == Bystander::State::awaited)
+      missed.push_back(name);
   }
-  if (up > missed.size()) missed.clear();
+  if (steady > missed.size()) missed.clear();
   return missed;
 }
 

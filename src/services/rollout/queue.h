@@ -30,7 +30,7 @@ struct Queue {
   // other. If there are none, the members that the version is not for stand in for them.
   std::vector<std::string> steady{};
   bool were_all_away = false;  // there are no such members either
-  // Then more than half of the plan's bystanders must be up. Otherwise these are the ones that are not.
+  // Then it waits for these bystanders, unless more than as many others have been up all along.
   std::vector<std::string> missed_bystanders{};
 
   // From 1.

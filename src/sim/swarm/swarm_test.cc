@@ -386,7 +386,13 @@ TEST(Swarm, a_fleet_that_returns_waits_for_the_agent_that_has_outlived_it) {
     plan.faults = {{.what = Fault::What::deadly_rollout, .at = seconds(20), .lasts = seconds(170), .place = 1},
                    {.what = Fault::What::join_storm, .at = seconds(25), .count = 1},
                    {.what = Fault::What::stop, .at = seconds(90), .lasts = seconds(80), .place = 1}};
-    for (const Place place : {0u, 2u, 3u}) {
+    // Two further agents without a sync, n3 and n5, shut down and return with the fleet.
+    if (seed > 5) {
+      plan.nodes = 6;
+      plan.without_sync = 3;
+    }
+    for (Place place = 0; place < plan.nodes; ++place) {
+      if (place == 1) continue;
       Fault stop{.what = Fault::What::stop, .at = seconds(20) + milliseconds(900), .lasts = seconds(80)};
       stop.place = place;
       plan.faults.push_back(stop);
