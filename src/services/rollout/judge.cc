@@ -198,9 +198,8 @@ class Judge {
   // another.
   std::optional<End> find_repeated_shutdown() const {
     const std::size_t count = run_.plan.value().interrupted.size();
-    if (queue_.passed > 0 || count == 0 || count <= shutdowns_allowed(facts_, queue_)) return std::nullopt;
-    return failure_of(
-        "", std::to_string(count) + " members have shut down while they tried the version, and none has passed");
+    if (count == 0 || count <= shutdowns_allowed(facts_, queue_)) return std::nullopt;
+    return failure_of("", std::to_string(count) + " members have shut down while they tried the version");
   }
 
   void halt(const End& failure) {

@@ -396,9 +396,27 @@ TEST_F(RolloutJudge, members_that_a_version_is_not_for_open_no_stage_for_late_on
 TEST_F(RolloutJudge, a_scale_in_that_takes_the_member_that_has_passed_is_not_blamed_on_the_version) {
   set("abc", Presence::departed, 20s);
   for (const char* name : {"b", "c"}) facts.members.at(name).report.interruptions = 1;
-  EXPECT_EQ(revise_plan(facts).interrupted.size(), 2u);
+  facts.members.at("a").report.interruptions = 1;
   facts.members.at("a").report.passed = "new";
-  EXPECT_TRUE(revise_plan(facts).interrupted.empty());
+  facts.present.plan = revise_plan(facts);
+  EXPECT_EQ(facts.present.plan->interrupted, (std::set<std::string>{"b", "c"}));
+  EXPECT_NE(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(RolloutJudge, shutdowns_in_a_later_stage_halt_a_version_too_unless_that_stage_is_the_last) {
+  const Facts before = facts;
+  for (const char* stages : {"1,2", "1"}) {
+    facts = before;
+    facts.present.plan->stages = stages;
+    set("a", Phase::passed);
+    for (const char* name : {"b", "c", "d"}) {
+      EXPECT_NE(verdict().due, Verdict::Due::halt);
+      set(name, Phase::applying);
+      set(name, Presence::departed, kAbsentWait);
+      facts.present.plan = revise_plan(facts);
+    }
+    EXPECT_EQ(verdict().due == Verdict::Due::halt, stages == std::string("1,2"));
+  }
 }
 
 TEST_F(RolloutJudge, a_member_that_shut_down_in_its_trial_is_not_counted_again_with_each_later_shutdown) {

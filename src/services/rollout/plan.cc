@@ -24,6 +24,20 @@ void update_bystanders(Plan& plan, const Facts& facts) {
   }
 }
 
+// Members that have passed count even if they have ended since, and the rollout has returned to an earlier stage.
+std::size_t largest_stage_reached(const Facts& facts, const Queue& queue) {
+  const std::string trial = facts.present.trial();
+  const auto has_ever_passed = [&](const auto& entry) {
+    const Report& report = entry.second.report;
+    return report.trial == trial && report.passed == facts.present.version;
+  };
+  const auto ever_passed = static_cast<std::size_t>(std::ranges::count_if(facts.members, has_ever_passed));
+  std::size_t largest = 1;
+  for (std::size_t stage = 0; stage < queue.stage_at(std::max(ever_passed, queue.passed)); ++stage)
+    largest = std::max(largest, queue.ends[stage] - (stage == 0 ? 0 : queue.ends[stage - 1]));
+  return largest;
+}
+
 class Revision {
  public:
   Revision(const Facts& facts, const Queue& queue) : facts_(facts), queue_(queue) {}
@@ -106,12 +120,10 @@ class Revision {
     return is_absent;
   }
 
-  // A version that one member has passed with does not shut machines down, even if that member has left since.
+  // In the last stage, no further member gets the version in its place, and a scale-in may hit all at once.
   void note_interruption(const std::string& name) {
-    const auto has_passed = [this](const auto& member) {
-      return member.second.report.trial == trial_ && member.second.report.passed == plan_.version;
-    };
-    if (std::ranges::none_of(facts_.members, has_passed)) plan_.interrupted.insert(name);
+    const bool is_last_stage = queue_.passed > 0 && queue_.stage() == queue_.ends.size();
+    if (!is_last_stage && facts_.member(name).report.passed != plan_.version) plan_.interrupted.insert(name);
   }
 
   // A silent member may have applied the version on the other side of a partition, or have died of it.
@@ -300,7 +312,7 @@ std::size_t shutdowns_allowed(const Facts& facts, const Queue& queue) {
   };
   const auto ended = static_cast<std::size_t>(std::ranges::count_if(fleet, has_ended_otherwise));
   const std::size_t eighths = fleet.empty() ? 0 : 8 * ended / fleet.size();
-  return (2 + eighths) * std::max<std::size_t>(queue.open(), 1);
+  return (2 + eighths) * largest_stage_reached(facts, queue);
 }
 
 Plan revise_plan(const Facts& facts, const Queue& queue) { return Revision(facts, queue).make(); }

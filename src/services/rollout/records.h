@@ -151,7 +151,7 @@ struct Plan {
   std::vector<std::string> order{};
   std::set<std::string> absent{};       // they have no place, but count towards the share
   std::set<std::string> gone{};         // they have ended in order, or the version is not for them
-  std::set<std::string> interrupted{};  // they ended during their trial, before any had passed
+  std::set<std::string> interrupted{};  // they ended during their trial, and others got their turns
   std::uint32_t invited = 0;   // this many at its head had their turn before one that had passed left or restarted
   std::uint64_t began_ms = 0;  // when it was first written, if it was written again
   std::set<std::string> added{};  // the first edition lacked them, and they came before any member had passed
