@@ -26,6 +26,7 @@ MemberState reported_state(const Facts& facts, const Participant& member, bool i
       break;
   }
   const Report& report = member.report;
+  if (report.halted_trial == facts.shown().trial()) return MemberState::failed;
   if (!is_for_all || is_behind(report, facts)) return MemberState::waiting;
   if (report.has == facts.present.version) return MemberState::passed;
   if (cannot_take_good(member, facts)) return MemberState::failed;
@@ -41,6 +42,7 @@ std::string note_of(const Facts& facts, const Participant& member) {
   const std::string failure = has_failed ? "; before: " + report.note : "";
   if (member.has_departed()) return "it has left or shut down" + failure;
   if (report.is_stopped) return "its sync does not run" + failure;
+  if (!has_failed && report.halted_trial == run.trial()) return report.halted_failure;
   if (!has_failed && member.phase_in(facts.good.trial()) == Phase::failed)
     return "it has failed with the last good version: " + report.note;
   if (!has_failed && report.phase == Phase::failed) return "";  // that version is over

@@ -161,6 +161,9 @@ TEST_F(RolloutSession, a_late_member_that_has_failed_still_says_so_while_it_foll
   unhealthy.clear();
   run(60);
   ASSERT_EQ(own().trial, facts.good.trial());
+  const Rollout::Member row = with_member_rows(facts, verdict()).members.front();
+  EXPECT_EQ(row.state, "failed");
+  EXPECT_TRUE(row.note.ends_with("web is critical"));
   facts.present.halt.reset();  // as on a node that never got the record
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
   EXPECT_TRUE(verdict().failure.failure.ends_with("web is critical"));
