@@ -235,7 +235,8 @@ void Rollouts::note_departure(const Context& context, const component::Outcome& 
 void Rollouts::ask_for_departures(Context& context) {
   const auto misses_former = [](const auto& entry) {
     const Facts& tracked = entry.second.facts();
-    return (tracked.misses_members || !tracked.own_unheard.empty()) && !tracked.former.empty();
+    const bool blocks_late_turns = entry.second.verdicts().late.rollout.cause == Rollout::Cause::too_few_members;
+    return (tracked.misses_members || !tracked.own_unheard.empty() || blocks_late_turns) && !tracked.former.empty();
   };
   if (std::ranges::none_of(trackers_, misses_former) || former_.counted(context.now.wall).empty())
     return departures_.stop_asking();

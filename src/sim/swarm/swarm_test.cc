@@ -104,6 +104,7 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {364661, "the last witness of an unrecorded failure was a late member, and did not pass it on"},
       {370084, "a member returned while the last witness of an end was shutting down, and was not told of it"},
       {372235, "the status had no row for the excluded member that blocked a rollout"},
+      {383053, "a late member waited for members that had left while it was away, and did not ask for them"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
