@@ -43,12 +43,13 @@ bool is_barred(const Context& context, const Facts& facts, const std::string& na
 }
 
 // A barred member no longer counts. If it falls silent, the version may still be the cause.
-// `reported_in`: its incarnation when its report last counted.
 Presence presence_of_barred(const table::MemberTable& members, MemberId id, const Participant& member,
-                            std::uint32_t reported_in) {
-  // If it is back after a crash, its own report of that crash no longer counts.
-  if (!id.valid() || seems_failed(members, id) || members.row(id).incarnation != reported_in)
-    return Presence::removed;
+                            const EndWitness& end, Duration absent_for) {
+  if (!id.valid() || seems_failed(members, id)) return Presence::removed;
+  // If it is back after a crash, its own report of that crash no longer counts. But others may have seen it end in
+  // order, and say so once it has had the time to go back.
+  if (members.row(id).incarnation != end.last_incarnation() && !end.has_vouched_for_end())
+    return member.is_known() && absent_for < kAbsentWait + kReportWait ? Presence::unsure : Presence::removed;
   // It may have failed before this node started, and is no longer believed. Those that have its last report decide.
   if (!member.is_known()) return Presence::removed;
   return members.row(id).verdict == table::Verdict::suspect ? Presence::unsure : Presence::departed;
@@ -208,7 +209,7 @@ Presence Roster::presence_of(const table::MemberTable& members, const Sighting& 
   if (id.valid() && !member.is_barred && is_only_forgotten(members, id)) return Presence::down;
   // A leave without a farewell was declared by somebody else.
   if (id.valid() ? status == Status::left : member.presence == Presence::removed) return Presence::removed;
-  if (member.is_barred) return presence_of_barred(members, id, member, seen.end.last_incarnation());
+  if (member.is_barred) return presence_of_barred(members, id, member, seen.end, absent_for);
   if (member.report.is_stopped) return Presence::stopped;
   if (is_there) return Presence::up;
   if (id.valid() ? seems_failed(members, id) : member.is_known()) return Presence::down;
