@@ -61,8 +61,11 @@ void find_bystanders(const Context& context, const FormerParticipants& former, F
   facts.bystanders.clear();
   if (facts.present.version.empty() || facts.is_present_good()) return;
   if (const auto& plan = facts.present.plan) {
-    for (const auto& [name, incarnation] : plan->bystanders)
-      facts.bystanders[name] = {state_of(context, former, facts, name, incarnation), incarnation};
+    for (const auto& [name, incarnation] : plan->bystanders) {
+      const MemberId id = context.members.find(name);
+      facts.bystanders[name] = {state_of(context, former, facts, name, incarnation),
+                                id.valid() ? context.members.row(id).incarnation : 0};
+    }
     // An agent that this node meets after its own restart may have missed as much as this node has.
     if (facts.may_predate_start) return;
   }

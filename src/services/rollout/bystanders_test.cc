@@ -53,6 +53,8 @@ TEST_F(RolloutBystanders, one_that_is_met_again_counts_only_when_its_keys_have_h
   submit(alive("n2", 17, 2));
   EXPECT_EQ(state_after(kRecordsWait), State::awaited);
   EXPECT_EQ(state_after(kReportWait), State::restarted);
+  EXPECT_EQ(plan_with_ends(facts, {}).bystanders.at("n2"), 1u);
+  EXPECT_EQ(make_plan(facts).bystanders.at("n2"), 17u);
 }
 
 }  // namespace hearsay::services::rollout::test

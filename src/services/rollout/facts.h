@@ -70,7 +70,7 @@ struct Bystander {
     gone,  // it has left or shut down, or has got a sync
   };
   State state = State::down;
-  std::uint64_t incarnation = 0;
+  std::uint64_t incarnation = 0;  // the present one, if it is up
 };
 
 // The rollout of one version, with its records. The same values get another run after another good version.

@@ -275,7 +275,11 @@ Plan make_plan(const Facts& facts) {
   for (const auto& [share_before, hash, name] : places) append_member(plan, name, facts.member(name));
   plan.absent.insert(facts.former.begin(), facts.former.end());
   for (const std::string& name : plan.order) plan.absent.erase(name);
-  update_bystanders(plan, facts);
+  // For a further attempt, a restart during the one before does not matter.
+  for (const auto& [name, bystander] : facts.bystanders) {
+    if (bystander.state == Bystander::State::steady || bystander.state == Bystander::State::restarted)
+      plan.bystanders.emplace(name, bystander.incarnation);
+  }
   return plan;
 }
 
