@@ -29,6 +29,18 @@ def test_an_abort_does_not_wait_for_members_that_have_shut_down(fleet):
     assert "confirmed" not in run(first, "rollout abort web")
 
 
+def test_a_success_names_the_members_that_have_shut_down_in_their_trial(fleet):
+    first, second = fleet.in_order(2, soak="4s", stages="1")
+    run(first, "kv put web/conf 3")
+    wait_until("the last stage has it", lambda: has(second) == "3", 30)
+    second.sync.terminate()
+    second.sync.wait()
+    wait_until("the first knows", lambda: second.name not in names_up(first))
+    second.end(signal.SIGTERM)
+    wait_until("it knows the end", lambda: any(row.get("departed") for row in rollout(first)["members"]))
+    assert f"so check that it was not the cause: {second.name}" in run(first, "rollout status web --wait")
+
+
 def test_a_command_does_not_wait_for_members_that_have_all_left(fleet):
     (worker,) = fleet.in_order(1)
     deployer = fleet.add()

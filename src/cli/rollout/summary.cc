@@ -78,7 +78,7 @@ std::vector<std::string> members_awaited(const api::Rollout& rollout) {
       return (has_turn && !member.note.empty()) || has_failed(member);
     if (rollout.cause == name_of(Rollout::Cause::member_silent)) return is_down && member.stage != 0;
     if (is_after_stages(rollout)) return has_failed(member);
-    return is_down && has_turn && !is_failure_reported && is_taken_back(rollout);
+    return is_down && !member.departed && has_turn && !is_failure_reported && is_taken_back(rollout);
   });
 }
 
@@ -136,6 +136,12 @@ std::string rollout_remarks(const api::Rollout& rollout) {
                      remark("their --stages differ, and are not used", rollout.other_stages) +
                      remark("not taking part (no sync with --stages, no permission, or an older hearsay)",
                             rollout.not_taking_part);
+  // That looks like a scale-in, so it need not have halted the version.
+  const auto has_ended_in_trial = [](const api::RolloutMember& member) {
+    return member.departed && member.tried && member.version.empty();
+  };
+  text += remark("these shut down or left while they tried it, so check that it was not the cause",
+                 members_with(rollout, has_ended_in_trial));
   const auto has_halted_version = [&](const api::RolloutMember& member) {
     const auto past = std::ranges::find(rollout.history, member.version, &api::PastRollout::version);
     return is_in_state(member, MemberState::down) && member.version != rollout.good &&
