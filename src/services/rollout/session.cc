@@ -23,8 +23,10 @@ constexpr const char* kStillUnhealthy = "it has gone back, but its service is no
 constexpr const char* kAwaitsCheck =
     "its soak has not begun, because no check has run since it applied the version";
 
-constexpr const char* kAwaitsCalm =
-    "it has ended twice while it tried the version, so it first runs for 30s without it";
+std::string calm_note() {
+  return "it has ended twice while it tried the version, so it first runs for " +
+         base::duration_text(kCalmBeforeLastTry) + " without it";
+}
 
 // Makes every transition between phases. False: the event means nothing in the present one.
 bool apply_event(Report& report, Event event) {
@@ -551,7 +553,7 @@ void Session::write_note(const Input& in) {
   const bool was_checked_since = step.health_age <= in.now - has_since_;
   if (has_gone_back && was_checked_since && !step.unhealthy.empty()) report_.note = kStillUnhealthy;
   if (report_.phase == Phase::soaking) report_.note = awaits_first_check(in) ? kAwaitsCheck : step.unhealthy;
-  if (awaits_calm(in)) report_.note = kAwaitsCalm;
+  if (awaits_calm(in)) report_.note = calm_note();
   if (is_held_up) report_.note = step.not_ready;
   if (in.facts.lacks_room) report_.note = "its agent has no room for all keys (kv.bytes_max)";
   report_.note = base::with_ellipsis(report_.note, kReasonBytesMax);
