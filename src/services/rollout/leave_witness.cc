@@ -14,6 +14,12 @@ bool is_only_forgotten(const table::MemberTable& members, MemberId id) {
   return (is_pruned || (is_left_unannounced && members.zones().is_on())) && component::is_ephemeral(members, id);
 }
 
+bool has_left_or_shut_down(const table::MemberTable& members, MemberId id) {
+  if (!id.valid()) return false;
+  const bool has_left = table::is_leaving_or_left(members.row(id)) && !is_only_forgotten(members, id);
+  return has_left || members.has_said_farewell(id);
+}
+
 bool is_address_taken(const table::MemberTable& members, MemberId id, Time after) {
   if (members.is_self(id) || !members.shares_place(id)) return false;
   bool is_taken = false;

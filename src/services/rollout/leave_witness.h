@@ -10,6 +10,9 @@ namespace hearsay::services::rollout {
 // off.
 bool is_only_forgotten(const table::MemberTable& members, MemberId id);
 
+// By the table alone, which also shows a forced leave like this.
+bool has_left_or_shut_down(const table::MemberTable& members, MemberId id);
+
 // Another member that is alive has come to its address after this time.
 bool is_address_taken(const table::MemberTable& members, MemberId id, Time after = Time::min());
 

@@ -251,10 +251,7 @@ void Roster::update_former(const Context& context, Facts& facts) {
   const table::MemberTable& members = context.members;
   FormerParticipants::LastUp& former = former_->of(facts.prefix);
   const auto gone = std::erase_if(former, [&](const auto& entry) {
-    const MemberId id = members.find(entry.first);
-    const bool has_left =
-        id.valid() && table::is_leaving_or_left(members.row(id)) && !is_only_forgotten(members, id);
-    return facts.is_skipped(entry.first) || has_left || members.has_said_farewell(id);
+    return facts.is_skipped(entry.first) || has_left_or_shut_down(members, members.find(entry.first));
   });
   facts.has_seen_one_go = facts.has_seen_one_go || gone > 0;
   former_->expire(context.now.wall);
