@@ -503,11 +503,11 @@ TEST_F(RolloutJudge, members_that_were_all_away_wait_for_agents_without_a_sync_t
 TEST_F(RolloutJudge, a_plan_names_a_new_machine_even_before_it_has_a_place_for_it) {
   facts.members.erase(facts.members.find("c"), facts.members.end());
   facts.present.plan->order = {"a"};
-  EXPECT_FALSE(is_left_to_newcomers(facts, "b"));
-  EXPECT_TRUE(is_left_to_newcomers(facts, "a"));
+  EXPECT_FALSE(is_left_to_newcomers(facts, verdict().queue, "b"));
+  EXPECT_TRUE(is_left_to_newcomers(facts, verdict().queue, "a"));
   facts.present.plan = revise_plan(facts);
   EXPECT_EQ(facts.present.plan->absent, std::set<std::string>{"b"});
-  EXPECT_FALSE(is_left_to_newcomers(facts, "a"));
+  EXPECT_FALSE(is_left_to_newcomers(facts, verdict().queue, "a"));
 }
 
 TEST_F(RolloutJudge, half_of_the_members_begin_only_once_the_writer_is_known_to_be_on_their_side) {

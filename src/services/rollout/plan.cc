@@ -283,11 +283,11 @@ Plan make_plan(const Facts& facts) {
   return plan;
 }
 
-bool is_left_to_newcomers(const Facts& facts, const std::string& self) {
+bool is_left_to_newcomers(const Facts& facts, const Queue& queue, const std::string& self) {
   const Plan& plan = facts.present.plan.value();
   const auto is_up = [&](const std::string& name) { return name != self && facts.member(name).is_up(); };
   return std::ranges::none_of(plan.order, is_up) && std::ranges::none_of(plan.absent, is_up) &&
-         std::ranges::any_of(planned_queue(facts).counted, is_up);
+         std::ranges::any_of(queue.counted, is_up);
 }
 
 Plan plan_with_ends(const Facts& facts, const EndsByName& ends) {

@@ -19,8 +19,8 @@ Plan revise_plan(const Facts& facts, const Queue& queue);
 inline Plan revise_plan(const Facts& facts) { return revise_plan(facts, planned_queue(facts)); }
 // How many members may shut down during their trial before the version is blamed. REQUIRES: as for revise_plan().
 std::size_t shutdowns_allowed(const Facts& facts, const Queue& queue);
-// Whether other members are up, but the plan has none of them. REQUIRES: there is one.
-bool is_left_to_newcomers(const Facts& facts, const std::string& self);
+// Whether other members are up, but the plan has none of them. REQUIRES: as for revise_plan().
+bool is_left_to_newcomers(const Facts& facts, const Queue& queue, const std::string& self);
 // The present plan with these ends, as far as it still counts their members. REQUIRES: there is one.
 Plan plan_with_ends(const Facts& facts, const EndsByName& ends);
 

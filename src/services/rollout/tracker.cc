@@ -248,8 +248,9 @@ bool Tracker::can_revise_plan(const Context& context) const {
 
 void Tracker::maybe_add_newcomers_to_plan(Context& context) {
   refresh(context);
-  if (!can_revise_plan(context) || !is_left_to_newcomers(facts_, context.config.name)) return;
-  const WriteKv write{std::vector{ledger.plan_change(facts_.present, revise_plan(facts_))}};
+  const Queue& queue = verdicts_.present.queue;
+  if (!can_revise_plan(context) || !is_left_to_newcomers(facts_, queue, context.config.name)) return;
+  const WriteKv write{std::vector{ledger.plan_change(facts_.present, revise_plan(facts_, queue))}};
   services_.on_command(context, Ask(CommandId{}, write));
 }
 
