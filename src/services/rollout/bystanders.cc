@@ -1,6 +1,7 @@
 #include "services/rollout/bystanders.h"
 
-#include <algorithm>
+#include <set>
+#include <string_view>
 
 #include "membership/component/ephemeral.h"
 #include "services/rollout/end_witness.h"
@@ -12,69 +13,93 @@ namespace {
 // Keeps the plan small where few members of a large cluster take part.
 constexpr std::size_t kBystandersMax = 256;
 
-// Without news of its own, this node goes by what its peers have told it.
-Bystander::State state_of_unmet(const Context& context, const FormerParticipants& former, const Facts& facts,
-                                const std::string& name) {
-  if (former.has_left_lately(name)) return Bystander::State::gone;
-  if (context.members.find(name).valid()) return Bystander::State::down;
-  if (context.members.arrival().missed > 0) return Bystander::State::awaited;
-  // A saved peer gets no row if a member that has kept running says that it is gone.
-  return facts.has_saved_list ? Bystander::State::gone : Bystander::State::down;
-}
+class BystanderSearch {
+ public:
+  BystanderSearch(const Context& context, const FormerParticipants& former, const ReadLife& life_of,
+                  const Facts& facts)
+      : context_(context), former_(former), life_of_(life_of), facts_(facts) {}
 
-Bystander::State state_of(const Context& context, const FormerParticipants& former, const Facts& facts,
-                          const std::string& name, std::uint64_t planned_incarnation) {
-  if (facts.member(name).is_reporting) return Bystander::State::gone;
-  const table::MemberTable& members = context.members;
-  const MemberId id = members.find(name);
-  if (!id.valid() || (!is_seen(members, id) && is_only_saved(context, name)))
-    return state_of_unmet(context, former, facts, name);
-  const table::Row& row = members.row(id);
-  const bool has_left = table::is_leaving_or_left(row) && !is_only_forgotten(members, id);
-  if (has_left || members.has_said_farewell(id)) return Bystander::State::gone;
-  if (!is_seen(members, id)) return Bystander::State::down;
-  const Duration known_for = context.now.steady - row.status_since;
-  if (row.incarnation == planned_incarnation)
-    return known_for < kRecordsWait ? Bystander::State::awaited : Bystander::State::steady;
-  // It may first have to add new machines from its saved list to the plan.
-  return known_for < kReportWait ? Bystander::State::awaited : Bystander::State::restarted;
-}
+  std::map<std::string, Bystander> find() const {
+    std::map<std::string, Bystander> found;
+    const std::optional<Plan>& plan = facts_.present.plan;
+    if (plan) {
+      for (const auto& [name, planned_run] : plan->bystanders)
+        found[name] = {state_of(name, planned_run), run_of(name)};
+    }
+    // An agent that this node meets after its own restart may have missed as much as this node has.
+    if (plan && facts_.may_predate_start) return found;
+    for (const MemberId id : members_.order()) {
+      if (found.size() >= kBystandersMax) break;
+      const std::string name(members_.name(id));
+      if (!found.contains(name) && is_candidate(id, name)) found[name] = {Bystander::State::steady, run_of(name)};
+    }
+    return found;
+  }
 
-bool has_place_in(const Plan& plan, const std::string& name) {
-  return plan.absent.contains(name) || plan.gone.contains(name) || std::ranges::count(plan.order, name) > 0;
-}
+ private:
+  // The incarnation shows a restart with the disk, and that the agent has been taken for failed. Without its disk
+  // it begins at the same incarnation again, and then only the life of its published values differs.
+  std::uint64_t run_of(const std::string& name) const {
+    const MemberId id = members_.find(name);
+    return id.valid() ? std::uint64_t{members_.row(id).incarnation} << 32 | life_of_(name) : 0;
+  }
 
-// An ephemeral member never returns, and a Serf agent has no keys.
-bool is_candidate(const Context& context, const Facts& facts, MemberId id) {
-  const table::MemberTable& members = context.members;
-  const table::Row& row = members.row(id);
-  const bool may_yet_report = context.now.steady - row.status_since < kReportWait;
-  if (!seems_running(members, id) || row.is_plain || may_yet_report) return false;
-  const std::string name(members.name(id));
-  if (facts.member(name).is_known() || component::is_ephemeral(members, id)) return false;
-  return !facts.present.plan || !has_place_in(*facts.present.plan, name);
-}
+  Bystander::State state_of(const std::string& name, std::uint64_t planned_run) const {
+    if (facts_.member(name).is_reporting) return Bystander::State::gone;
+    const MemberId id = members_.find(name);
+    if (!id.valid() || (!is_seen(members_, id) && is_only_saved(context_, name))) return state_of_unmet(name);
+    if (has_left_or_shut_down(members_, id)) return Bystander::State::gone;
+    if (!is_seen(members_, id)) return Bystander::State::down;
+    const Duration known_for = context_.now.steady - members_.row(id).status_since;
+    // Every agent publishes its release. An embedded node that publishes nothing cannot show that it has kept
+    // running.
+    if (run_of(name) == planned_run && life_of_(name) != 0)
+      return known_for < kRecordsWait ? Bystander::State::awaited : Bystander::State::steady;
+    // It may first have to add new machines from its saved list to the plan.
+    return known_for < kReportWait ? Bystander::State::awaited : Bystander::State::restarted;
+  }
+
+  // Without news of its own, this node goes by what its peers have told it.
+  Bystander::State state_of_unmet(const std::string& name) const {
+    if (former_.has_left_lately(name)) return Bystander::State::gone;
+    if (members_.find(name).valid()) return Bystander::State::down;
+    if (members_.arrival().missed > 0) return Bystander::State::awaited;
+    // A saved peer gets no row if a member that has kept running says that it is gone.
+    return facts_.has_saved_list ? Bystander::State::gone : Bystander::State::down;
+  }
+
+  // An ephemeral member never returns, and a Serf agent has no keys.
+  bool is_candidate(MemberId id, const std::string& name) const {
+    const table::Row& row = members_.row(id);
+    const bool may_yet_report = context_.now.steady - row.status_since < kReportWait;
+    if (!seems_running(members_, id) || row.is_plain || may_yet_report) return false;
+    return !facts_.member(name).is_known() && !planned_.contains(name) && !component::is_ephemeral(members_, id);
+  }
+
+  std::set<std::string_view> planned_members() const {
+    const std::optional<Plan>& plan = facts_.present.plan;
+    if (!plan) return {};
+    std::set<std::string_view> names(plan->order.begin(), plan->order.end());
+    names.insert(plan->absent.begin(), plan->absent.end());
+    names.insert(plan->gone.begin(), plan->gone.end());
+    return names;
+  }
+
+  const Context& context_;
+  const FormerParticipants& former_;
+  const ReadLife& life_of_;
+  const Facts& facts_;
+  const table::MemberTable& members_ = context_.members;
+  const std::set<std::string_view> planned_ = planned_members();
+};
 
 }  // namespace
 
-void find_bystanders(const Context& context, const FormerParticipants& former, Facts& facts) {
+void find_bystanders(const Context& context, const FormerParticipants& former, const ReadLife& life_of,
+                     Facts& facts) {
   facts.bystanders.clear();
   if (facts.present.version.empty() || facts.is_present_good()) return;
-  if (const auto& plan = facts.present.plan) {
-    for (const auto& [name, incarnation] : plan->bystanders) {
-      const MemberId id = context.members.find(name);
-      facts.bystanders[name] = {state_of(context, former, facts, name, incarnation),
-                                id.valid() ? context.members.row(id).incarnation : 0};
-    }
-    // An agent that this node meets after its own restart may have missed as much as this node has.
-    if (facts.may_predate_start) return;
-  }
-  for (const MemberId id : context.members.order()) {
-    if (facts.bystanders.size() >= kBystandersMax) break;
-    if (is_candidate(context, facts, id))
-      facts.bystanders.emplace(context.members.name(id),
-                               Bystander{Bystander::State::steady, context.members.row(id).incarnation});
-  }
+  facts.bystanders = BystanderSearch(context, former, life_of, facts).find();
 }
 
 }  // namespace hearsay::services::rollout

@@ -15,21 +15,27 @@ class RolloutBystanders : public tests::ComponentFixture {
   }
   State state_after(Duration time) {
     steady += time;
-    find_bystanders(context(), former, facts);
+    find();
     return facts.bystanders.at("n2").state;
   }
+  void find() {
+    find_bystanders(
+        context(), former, [this](const std::string&) { return life; }, facts);
+  }
+  std::uint64_t run_in(std::uint64_t incarnation) const { return incarnation << 32 | life; }
 
+  std::uint32_t life = 77;
   FormerParticipants former;
   Facts facts{.prefix = "web/", .present = {"new", "2"}, .good = {"old", "1"}};
 };
 
 TEST_F(RolloutBystanders, a_plan_names_members_that_have_had_time_to_report) {
   add(2);
-  find_bystanders(context(), former, facts);
+  find();
   EXPECT_TRUE(make_plan(facts).bystanders.empty());
   EXPECT_EQ(state_after(kReportWait), State::steady);
   facts.present.plan = make_plan(facts);
-  EXPECT_EQ(facts.present.plan->bystanders, (std::map<std::string, std::uint64_t>{{"n2", 1}}));
+  EXPECT_EQ(facts.present.plan->bystanders, (std::map<std::string, std::uint64_t>{{"n2", run_in(1)}}));
   add(3);
   facts.may_predate_start = true;
   state_after(kReportWait);
@@ -37,7 +43,7 @@ TEST_F(RolloutBystanders, a_plan_names_members_that_have_had_time_to_report) {
 }
 
 TEST_F(RolloutBystanders, one_that_is_met_again_counts_only_when_its_keys_have_had_time_to_arrive) {
-  facts.present.plan = Plan{.version = "new", .stages = "1", .order = {"self"}, .bystanders = {{"n2", 1}}};
+  facts.present.plan = Plan{.version = "new", .stages = "1", .order = {"self"}, .bystanders = {{"n2", run_in(1)}}};
   facts.has_saved_list = true;
   table->arrival().missed = 1;
   EXPECT_EQ(state_after({}), State::awaited);
@@ -53,8 +59,24 @@ TEST_F(RolloutBystanders, one_that_is_met_again_counts_only_when_its_keys_have_h
   submit(alive("n2", 17, 2));
   EXPECT_EQ(state_after(kRecordsWait), State::awaited);
   EXPECT_EQ(state_after(kReportWait), State::restarted);
-  EXPECT_EQ(plan_with_ends(facts, {}).bystanders.at("n2"), 1u);
-  EXPECT_EQ(make_plan(facts).bystanders.at("n2"), 17u);
+  EXPECT_EQ(plan_with_ends(facts, {}).bystanders.at("n2"), run_in(1));
+  EXPECT_EQ(make_plan(facts).bystanders.at("n2"), run_in(17));
+}
+
+TEST_F(RolloutBystanders, one_that_has_lost_its_disk_has_restarted_although_its_incarnation_is_the_same) {
+  add(2);
+  ASSERT_EQ(state_after(kReportWait), State::steady);
+  facts.present.plan = make_plan(facts);
+  life = 78;
+  EXPECT_EQ(state_after({}), State::restarted);
+}
+
+TEST_F(RolloutBystanders, one_that_publishes_nothing_cannot_show_that_it_has_kept_running) {
+  life = 0;
+  add(2);
+  state_after(kReportWait);
+  facts.present.plan = make_plan(facts);
+  EXPECT_EQ(state_after({}), State::restarted);
 }
 
 }  // namespace hearsay::services::rollout::test

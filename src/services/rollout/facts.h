@@ -63,14 +63,14 @@ struct Participant {
 // An agent without a sync (bystanders.h).
 struct Bystander {
   enum class State : std::uint8_t {
-    steady,     // it is up, in the incarnation that the plan names
+    steady,     // it is up, in the run that the plan names
     restarted,  // it is up, but knows only what it has saved
     awaited,    // it may still turn up, or what it knows is still on the way
     down,
     gone,  // it has left or shut down, or has got a sync
   };
   State state = State::down;
-  std::uint64_t incarnation = 0;  // the present one, if it is up
+  std::uint64_t run = 0;  // identifies the present one, if it is up
 };
 
 // The rollout of one version, with its records. The same values get another run after another good version.

@@ -19,7 +19,7 @@ void append_member(Plan& plan, const std::string& name, const Participant& membe
 
 void update_bystanders(Plan& plan, const Facts& facts) {
   for (const auto& [name, bystander] : facts.bystanders) {
-    if (bystander.state == Bystander::State::steady) plan.bystanders.emplace(name, bystander.incarnation);
+    if (bystander.state == Bystander::State::steady) plan.bystanders.emplace(name, bystander.run);
     if (bystander.state == Bystander::State::gone) plan.bystanders.erase(name);
   }
 }
@@ -278,7 +278,7 @@ Plan make_plan(const Facts& facts) {
   // For a further attempt, a restart during the one before does not matter.
   for (const auto& [name, bystander] : facts.bystanders) {
     if (bystander.state == Bystander::State::steady || bystander.state == Bystander::State::restarted)
-      plan.bystanders.emplace(name, bystander.incarnation);
+      plan.bystanders.emplace(name, bystander.run);
   }
   return plan;
 }

@@ -30,7 +30,7 @@ struct Queue {
   // other. If there are none, the members that the version is not for stand in for them.
   std::vector<std::string> steady{};
   bool were_all_away = false;  // there are no such members either
-  // Then it waits for these bystanders, unless more than as many others have been up all along.
+  // Then it waits for these bystanders, unless those that have been up all along outnumber them.
   std::vector<std::string> missed_bystanders{};
 
   // From 1.

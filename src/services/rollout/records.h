@@ -164,7 +164,7 @@ struct Plan {
   std::map<std::string, std::uint64_t> ended{};
   // Report::started of those in `gone` that keep running, because the version is only not for them.
   std::map<std::string, std::uint64_t> excluded{};
-  // The incarnations of agents without a sync that have not ended (bystanders.h).
+  // The runs (Bystander::run) of agents without a sync that have not ended (bystanders.h).
   std::map<std::string, std::uint64_t> bystanders{};
   bool operator==(const Plan&) const = default;
   void each(auto field) {

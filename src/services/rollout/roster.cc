@@ -5,7 +5,6 @@
 
 #include "base/check.h"
 #include "membership/component/ephemeral.h"
-#include "services/rollout/bystanders.h"
 #include "services/rollout/permission.h"
 #include "services/rollout/plan.h"
 #include "services/rollout/queue.h"
@@ -353,7 +352,6 @@ void Roster::refresh(const Context& context, Facts& facts) {
   });
   std::erase_if(seen_, [&](const auto& entry) { return !facts.members.contains(entry.first); });
   view_.refresh(context, facts);
-  find_bystanders(context, *former_, facts);
 }
 
 }  // namespace hearsay::services::rollout

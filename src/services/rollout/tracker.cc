@@ -9,6 +9,7 @@
 #include "membership/trust/permissions.h"
 #include "services/kv/questions.h"
 #include "services/readiness/questions.h"
+#include "services/rollout/bystanders.h"
 #include "services/rollout/plan.h"
 #include "services/rollout/witnesses.h"
 
@@ -100,6 +101,12 @@ bool Tracker::may_be_older_than_dated(const Context& context, const KvVersion& w
   return write.written() > context.now.wall + kUsualSkew && (!has_read_values_ || uptime_of(context) < kReportWait);
 }
 
+std::uint32_t Tracker::life_of(const Context& context, const std::string& member) const {
+  const ReadState question{member, {std::string(state_keys::kRelease)}};  // any one key, so that not all are copied
+  const auto state = answer_in<ReadState>(services_.read(question, context.now.steady));
+  return state ? state->life : 0;
+}
+
 void Tracker::read_values(const Context& context) {
   const Time now = context.now.steady;
   if (std::exchange(has_new_values_, false)) {
@@ -173,6 +180,8 @@ void Tracker::judge_again(const Context& context) {
   if (has_new_records_) ledger.read_records(facts_, written_);
   has_new_records_ = false;
   roster_.refresh(context, facts_);
+  find_bystanders(
+      context, former_, [&](const std::string& member) { return life_of(context, member); }, facts_);
   verdicts_ = judge(facts_);
   // Two members that wrote the copy at once may have left a mixture.
   if (facts_.is_present_good() && facts_.blocked_by == Rollout::Cause::none) {

@@ -13,7 +13,12 @@ namespace hearsay::services::rollout {
 class Tracker {
  public:
   Tracker(ServiceRegistry& services, const std::string& prefix, FormerParticipants& former)
-      : ledger(services, prefix), services_(services), facts_{prefix}, roster_(former), census_(former) {}
+      : ledger(services, prefix),
+        services_(services),
+        former_(former),
+        facts_{prefix},
+        roster_(former),
+        census_(former) {}
 
   // None: the member has none any more.
   void on_report(const Context& context, const std::string& member, std::optional<Report> report);
@@ -58,6 +63,7 @@ class Tracker {
   bool is_halt_unsaved() const;
   bool can_revise_plan(const Context& context) const;
   bool may_be_older_than_dated(const Context& context, const KvVersion& write) const;
+  std::uint32_t life_of(const Context& context, const std::string& member) const;
   void read_values(const Context& context);
   std::string why_incomplete(const Context& context) const;
   void note_duty(Time now);
@@ -71,6 +77,7 @@ class Tracker {
   std::optional<Duration> delay(const Context& context) const;
 
   ServiceRegistry& services_;
+  const FormerParticipants& former_;
   Facts facts_;
   Verdicts verdicts_{};
   Roster roster_;

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "hearsay/readiness.h"
+#include "hearsay/state.h"
 #include "services/rollout/follower.h"
 #include "services/rollout/records.h"
 #include "sim/features/rolled_machine.h"
@@ -41,7 +42,11 @@ class StagedVersions final : public Feature {
     const auto [entry, is_new] = machines_.try_emplace(place, agents_, place, versions_, promises_);
     RolledMachine& machine = entry->second;
     machine.hangs_when_broken = do_services_hang_;
-    if (!has_sync(place)) return watch(place);
+    if (!has_sync(place)) {
+      // As every agent does.
+      agents_.ask(place, WriteState{{{std::string(state_keys::kRelease), "simulated"}}});
+      return watch(place);
+    }
     if (is_new && may_have_own_files_ && rng_.chance(0.5)) machine.directory.present = kLocalVersion;
     if (agents_.plan().boot_scripts) machine.run_boot_script();
     machine.sync.emplace(machine, StepRollout{.prefix = kRolledPrefix,

@@ -377,7 +377,7 @@ TEST(Swarm, a_fleet_that_has_stopped_at_once_continues_its_rollout_without_a_mem
 TEST(Swarm, a_fleet_that_returns_waits_for_the_agent_that_has_outlived_it) {
   using std::chrono::milliseconds;
   using std::chrono::seconds;
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     ClusterPlan plan;
     plan.seed = seed;
     plan.nodes = 4;
@@ -392,6 +392,11 @@ TEST(Swarm, a_fleet_that_returns_waits_for_the_agent_that_has_outlived_it) {
     if (seed > 5) {
       plan.nodes = 6;
       plan.without_sync = 3;
+    }
+    // Without their disks, they begin at the same incarnation again.
+    if (seed > 10) {
+      plan.faults.push_back({.what = Fault::What::lose_disk, .at = seconds(50), .place = 3});
+      plan.faults.push_back({.what = Fault::What::lose_disk, .at = seconds(50), .place = 5});
     }
     for (Place place = 0; place < plan.nodes; ++place) {
       if (place == 1) continue;
