@@ -66,6 +66,7 @@ bool may_follow_outdated_plan(const Context& context, const Facts& facts) {
     if (members.is_self(id) || !is_seen(members, id)) return false;
     const std::string name(members.name(id));
     const Participant& member = facts.member(name);
+    if (plan && plan->bystanders.contains(name)) return true;
     if (!member.is_known()) return context.now.steady - members.row(id).status_since >= kReportWait;
     return member.report.is_resumed() || (plan && std::ranges::count(plan->order, name) > 0);
   });

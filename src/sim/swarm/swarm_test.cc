@@ -106,6 +106,7 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {372235, "the status had no row for the excluded member that blocked a rollout"},
       {383053, "a late member waited for members that had left while it was away, and did not ask for them"},
       {380456, "a member was barred while the fleet restarted, and a node that had missed its farewell halted"},
+      {419918, "a member that had left met an old agent without a sync, which left before it counted as old"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
