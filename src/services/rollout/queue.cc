@@ -159,7 +159,8 @@ bool is_counted(const Participant& member, Duration version_age) {
 
 bool is_in_fleet(const Facts& facts, const std::string& name) {
   const Participant& member = facts.member(name);
-  const bool may_count_again = member.is_barred && member.absent_for < kAbsenceCounted;
+  const bool has_left_for_good = member.end && member.end->has_left;
+  const bool may_count_again = member.is_barred && member.absent_for < kAbsenceCounted && !has_left_for_good;
   return member.is_known() && (is_counted(member, {}) || may_count_again) &&
          (member.is_up() || !facts.is_skipped(name));
 }

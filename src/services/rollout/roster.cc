@@ -302,8 +302,8 @@ std::optional<OrderlyEnd> Roster::find_end(const Context& context, const Facts& 
     return seems_running(context.members, id) ? std::nullopt : known_end(context, facts, name);
   // A failure must be recorded as a halt, and only the report has it.
   const bool has_failed = member.phase_in(facts.present.trial()) == Phase::failed;
-  // A barred member may yet die of the version, until it has gone back.
-  const bool may_still_try = member.is_barred && member.absent_for < kAbsentWait;
+  // A barred member may yet die of the version, until it has gone back or has ended.
+  const bool may_still_try = member.is_barred && member.absent_for < kAbsentWait && !witness.has_said_farewell();
   if (member.presence != Presence::departed || has_failed || may_still_try) return std::nullopt;
   return OrderlyEnd{.run = report.started,
                     .ago = member.absent_for,
