@@ -38,13 +38,14 @@ struct Participant {
   std::string zone{};
   Report report{};  // its last one
   Duration phase_age{};
-  Duration reporting_for{};   // without a gap
-  std::string wiped_in{};     // a trial that it had begun, and knows nothing of any more
-  bool is_reporting = false;  // that report is still published
-  bool has_left = false;      // it has left the cluster, or is forgotten
-  bool is_replaced = false;   // it is down or suspect, and a new member has come since
-  bool is_barred = false;     // its role does not allow it to take part
-  bool lacks_result = false;  // it has said farewell during its trial, but nothing says how the trial has ended
+  Duration reporting_for{};       // without a gap
+  std::string wiped_in{};         // a trial that it had begun, and knows nothing of any more
+  bool is_reporting = false;      // that report is still published
+  bool has_left = false;          // it has left the cluster, or is forgotten
+  bool is_replaced = false;       // it is down or suspect, and a new member has come since
+  bool is_barred = false;         // its role does not allow it to take part
+  bool lacks_result = false;      // it has said farewell during its trial, but nothing says how the trial has ended
+  bool is_in_unmet_zone = false;  // its zone counts as cut off, and has not been heard since this node joined
   bool is_ephemeral = false;
   bool was_wiped_in_late_turn = false;
   std::uint64_t known_since_start = 0;  // Report::started of the first report that this node has got

@@ -212,9 +212,11 @@ class Judge {
 
   // To a node that is cut off, everybody seems dead. It must not halt a rollout that goes well without it.
   void halt_unless_cut_off(const End& failure) {
-    if (!facts_.is_in_minority) return halt(failure);
+    if (!facts_.is_in_minority && !facts_.member(failure.member).is_in_unmet_zone) return halt(failure);
     out_.stage = failure.stage;
-    block(Cause::member_silent, failure.failure + ", or this agent is cut off: it has lost most members");
+    const char* why = facts_.is_in_minority ? "it has lost most members"
+                                            : "it has not reached that member's zone since it joined";
+    block(Cause::member_silent, failure.failure + ", or this agent is cut off: " + why);
   }
 
   // ---- turns ----

@@ -35,6 +35,15 @@ bool has_reported_behind_cut(const Context& context, MemberId id, Time reported_
   return cut_off_since && reported_at > std::max(*cut_off_since, context.now.steady - kReportWait);
 }
 
+// The gateways of a new zone first try members that may have just shut down, so they can miss a zone that is there.
+bool is_in_unmet_zone(const table::MemberTable& members, MemberId id) {
+  constexpr Duration kJoinMargin = std::chrono::seconds(1);
+  const Time joined_at = members.arrival().joined_at;
+  if (!id.valid() || !members.is_unreachable(id) || joined_at == kNever) return false;
+  const std::optional<Time>& cut_off_since = members.zones().of(id)->cut_off_since;
+  return cut_off_since && *cut_off_since <= joined_at + kJoinMargin;
+}
+
 // Losing its certificate gives a member no permission back.
 bool is_barred(const Context& context, const Facts& facts, const std::string& name, bool was_barred) {
   const Permission permission = permission_of(context, name, facts.prefix);
@@ -152,6 +161,7 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   const MemberId id = members.find(name);
   const Status status = id.valid() ? table::status_of(members.row(id)) : Status::left;
   member.has_left = status == Status::left;
+  member.is_in_unmet_zone = is_in_unmet_zone(members, id);
   if (!id.valid()) member.is_reporting = false;
   // The report of a barred member is dropped, so only those without one need the look-up.
   const bool was_barred = member.is_barred;
