@@ -97,6 +97,8 @@ struct Rollout {
   Cause cause = Cause::none;
   std::uint32_t needed = 0;          // how many members must have the version for a success
   bool is_restored_in_part = false;  // it is halted, because the restore of a snapshot has not ended
+  // These have left or shut down while they tried this version, and have not come back.
+  std::vector<std::string> ended_in_trial{};
 };
 const char* name_of(Rollout::State state);
 const char* name_of(Rollout::Cause cause);

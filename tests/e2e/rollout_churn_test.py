@@ -41,6 +41,15 @@ def test_a_success_names_the_members_that_have_shut_down_in_their_trial(fleet):
     assert f"so check that it was not the cause: {second.name}" in run(first, "rollout status web --wait")
 
 
+def test_a_success_names_a_member_that_has_left_in_its_trial(fleet):
+    first, second = fleet.in_order(2, soak="4s", stages="1")
+    run(first, "kv put web/conf 3")
+    wait_until("the last stage has it", lambda: has(second) == "3", 30)
+    run(second, "leave")
+    assert f"so check that it was not the cause: {second.name}" in run(first, "rollout status web --wait")
+    assert rollout(first)["ended_in_trial"] == [second.name]
+
+
 def test_a_command_does_not_wait_for_members_that_have_all_left(fleet):
     (worker,) = fleet.in_order(1)
     deployer = fleet.add()

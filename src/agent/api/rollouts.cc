@@ -43,7 +43,8 @@ api::Rollout rollout_view(const Rollout& rollout) {
           .history = list_view(rollout.history, past),
           .cause = name_of(rollout.cause),
           .needed = rollout.needed,
-          .restored_in_part = rollout.is_restored_in_part};
+          .restored_in_part = rollout.is_restored_in_part,
+          .ended_in_trial = rollout.ended_in_trial};
 }
 
 void list_rollouts(Cluster& cluster, const api::RolloutQuery& query, const ReplyWith<api::RolloutList>& reply) {

@@ -137,11 +137,8 @@ std::string rollout_remarks(const api::Rollout& rollout) {
                      remark("not taking part (no sync with --stages, no permission, or an older hearsay)",
                             rollout.not_taking_part);
   // That looks like a scale-in, so it need not have halted the version.
-  const auto has_ended_in_trial = [](const api::RolloutMember& member) {
-    return member.departed && member.tried && member.version.empty();
-  };
-  text += remark("these shut down or left while they tried it, so check that it was not the cause",
-                 members_with(rollout, has_ended_in_trial));
+  text += remark("shut down or left while trying this version, so check that it was not the cause",
+                 rollout.ended_in_trial);
   const auto has_halted_version = [&](const api::RolloutMember& member) {
     const auto past = std::ranges::find(rollout.history, member.version, &api::PastRollout::version);
     return is_in_state(member, MemberState::down) && member.version != rollout.good &&

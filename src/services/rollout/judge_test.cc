@@ -500,6 +500,19 @@ TEST_F(RolloutJudge, members_that_were_all_away_wait_for_agents_without_a_sync_t
   EXPECT_EQ(allowed(), "a");
 }
 
+TEST_F(RolloutJudge, a_result_names_members_that_ended_in_their_trial_even_if_they_are_forgotten) {
+  set("abcde", Phase::passed);
+  set("f", Phase::soaking);
+  set("f", Presence::departed, kAbsentWait);
+  facts.present.plan = decode<Plan>(encode(revise_plan(facts)));
+  const Participant last = facts.members.extract("f").mapped();
+  finish("abcde");
+  EXPECT_EQ(with_member_rows(facts, verdict()).ended_in_trial, std::vector<std::string>{"f"});
+  facts.members["f"] = last;
+  set("f", Presence::up);
+  EXPECT_TRUE(with_member_rows(facts, verdict()).ended_in_trial.empty()) << "it has its own row again";
+}
+
 TEST_F(RolloutJudge, a_plan_names_a_new_machine_even_before_it_has_a_place_for_it) {
   facts.members.erase(facts.members.find("c"), facts.members.end());
   facts.present.plan->order = {"a"};

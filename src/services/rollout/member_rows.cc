@@ -73,6 +73,27 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
   return row;
 }
 
+// The plan has those that the cluster has forgotten. The reports have late members, and those that the plan has not
+// dropped yet.
+std::vector<std::string> members_ended_in_trial(const Facts& facts) {
+  const Run& run = facts.shown();
+  std::set<std::string> names;
+  if (run.plan) {
+    names = run.plan->interrupted;
+    names.insert(run.plan->interrupted_last.begin(), run.plan->interrupted_last.end());
+  }
+  for (const auto& [name, member] : facts.members) {
+    const Report& report = member.report;
+    const bool is_unfinished = report.phase == Phase::applying || report.phase == Phase::soaking ||
+                               (report.phase == Phase::waiting && report.has.empty());
+    const bool has_tried = !run.version.empty() && report.tried == run.version;
+    if (member.has_departed() && !member.is_barred && has_tried && is_unfinished) names.insert(name);
+    if (member.is_up() || (!run.version.empty() && report.passed == run.version && report.has == run.version))
+      names.erase(name);
+  }
+  return {names.begin(), names.end()};
+}
+
 }  // namespace
 
 Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
@@ -109,6 +130,7 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
     if (keeps_it && verdict.course == Verdict::Course::go_back) add(name, 0);
   }
   if (!verdict.lost.empty()) add(verdict.lost, 0);  // it holds up the rollout even after `force-leave`
+  rollout.ended_in_trial = members_ended_in_trial(facts);
   return rollout;
 }
 

@@ -123,7 +123,8 @@ class Revision {
   // In the last stage, no further member gets the version in its place, and a scale-in may hit all at once.
   void note_interruption(const std::string& name) {
     const bool is_last_stage = queue_.passed > 0 && queue_.stage() == queue_.ends.size();
-    if (!is_last_stage && facts_.member(name).report.passed != plan_.version) plan_.interrupted.insert(name);
+    if (facts_.member(name).report.passed == plan_.version) return;
+    (is_last_stage ? plan_.interrupted_last : plan_.interrupted).insert(name);
   }
 
   // A silent member may have applied the version on the other side of a partition, or have died of it.

@@ -166,6 +166,8 @@ struct Plan {
   std::map<std::string, std::uint64_t> excluded{};
   // The runs (Bystander::run) of agents without a sync that have not ended (bystanders.h).
   std::map<std::string, std::uint64_t> bystanders{};
+  // The same as `interrupted` for the last stage, where no turn is passed on.
+  std::set<std::string> interrupted_last{};
   bool operator==(const Plan&) const = default;
   void each(auto field) {
     field("version", version);
@@ -183,6 +185,7 @@ struct Plan {
     field("bystander", bystanders);
     field("invited", invited);
     field("interrupted", interrupted);
+    field("interrupted_last", interrupted_last);
   }
 };
 

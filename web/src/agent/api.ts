@@ -1032,6 +1032,7 @@ export interface Rollout {
   cause?: "incomplete" | "too_large" | "too_few_members" | "member_silent" | "member_stuck" | "records";
   needed?: number;
   restored_in_part?: boolean;
+  ended_in_trial?: string[];
 }
 export interface RolloutHolders {
   members: string[];

@@ -16,6 +16,9 @@ function RolloutCard({ rollout }: { rollout: Rollout }) {
         {rollout.line}. {have} of {rollout.members.length} members have this version.
       </p>
       {rollout.other_stages.length > 0 && <p class="note warn">These ask for other stages: {rollout.other_stages.join(", ")}</p>}
+      {rollout.ended_in_trial && (
+        <p class="note warn">Shut down or left while trying this version: {rollout.ended_in_trial.join(", ")}</p>
+      )}
       {notable.length > 0 && (
         <Table heads={["member", "stage", "state", "note"]} items={notable} cells={(member) => [
           <MemberLink name={member.name} />, member.stage || "", <State state={member.state} />, member.note,
