@@ -50,6 +50,17 @@ def test_a_success_names_a_member_that_has_left_in_its_trial(fleet):
     assert rollout(first)["ended_in_trial"] == [second.name]
 
 
+def test_a_resume_takes_back_the_skip_of_the_only_member(fleet):
+    (worker,) = fleet.in_order(1, soak="4s")
+    run(worker, "kv put web/conf 3")
+    wait_until("it has it", lambda: has(worker) == "3", 30)
+    run(worker, f"rollout skip web {worker.name}")
+    wait_until("it names the way out", lambda: "`hearsay rollout resume`" in rollout(worker)["reason"])
+    run(worker, "rollout resume web")
+    assert "done: 1 member has applied it" in run(worker, "rollout status web --wait")
+    assert has(worker) == "3"
+
+
 def test_a_command_does_not_wait_for_members_that_have_all_left(fleet):
     (worker,) = fleet.in_order(1)
     deployer = fleet.add()

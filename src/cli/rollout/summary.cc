@@ -73,7 +73,7 @@ std::vector<std::string> members_awaited(const api::Rollout& rollout) {
   return members_with(rollout, [&](const api::RolloutMember& member) {
     const bool is_down = is_in_state(member, MemberState::down);
     const bool has_turn = member.stage != 0 && member.stage <= rollout.now.stage;
-    if (rollout.cause == name_of(Rollout::Cause::too_few_members)) return is_down;
+    if (rollout.cause == name_of(Rollout::Cause::too_few_members)) return is_down && !member.departed;
     if (rollout.cause == name_of(Rollout::Cause::member_stuck))
       return (has_turn && !member.note.empty()) || has_failed(member);
     if (rollout.cause == name_of(Rollout::Cause::member_silent)) return is_down && member.stage != 0;

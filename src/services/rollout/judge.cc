@@ -407,12 +407,19 @@ class Judge {
                                       "only for those that are gone");
   }
 
+  void describe_empty_fleet() {
+    if (const auto stranded = stranded_members(facts_, queue_); !is_late_ && !stranded.empty())
+      return block(Cause::too_few_members, "only members that were skipped are left (" + base::listed(stranded) +
+                                               "); `hearsay rollout resume` lets them try the version");
+    block(
+        Cause::too_few_members,
+        "no member is left that could try the version; they have gone or were skipped, or its --tag excludes them");
+  }
+
   void describe_missing_share() {
     if (!queue_.missed_bystanders.empty() && have_share(queue_.counted, facts_))
       return describe_missed_bystanders();
-    if (queue_.counted.empty())
-      return block(Cause::too_few_members,
-                   "no member is left that could try the version; they have gone, or its --tag excludes them");
+    if (queue_.counted.empty()) return describe_empty_fleet();
     const bool lacks_steady = have_share(queue_.counted, facts_);
     const char* which = !lacks_steady ? " members"
                         : is_late_    ? " members that were there during the stages"

@@ -513,6 +513,23 @@ TEST_F(RolloutJudge, a_result_names_members_that_ended_in_their_trial_even_if_th
   EXPECT_TRUE(with_member_rows(facts, verdict()).ended_in_trial.empty()) << "it has its own row again";
 }
 
+TEST_F(RolloutJudge, a_resume_gives_turns_to_skipped_members_if_no_others_are_left) {
+  facts.present.orders.skipped = {"a", "b", "c"};
+  facts.present.orders.left_out = {"b"};
+  set("c", Presence::down);
+  const ControlRollout resume{"web/", ControlRollout::Action::resume};
+  EXPECT_FALSE(run_after(resume, facts, verdict())) << "the others take their turns";
+  set("def", Presence::departed);
+  facts.present.plan = revise_plan(facts);
+  EXPECT_EQ(verdict().rollout.reason,
+            "only members that were skipped are left (a); `hearsay rollout resume` lets them try the version");
+  facts.present = run_after(resume, facts, verdict()).value();
+  EXPECT_EQ(allowed(), "a");
+  EXPECT_EQ(facts.present.orders.skipped, (std::set<std::string>{"b", "c"}));
+  facts.present = run_after({"web/", ControlRollout::Action::skip, "a"}, facts, verdict()).value();
+  EXPECT_TRUE(facts.present.orders.recalled.empty());
+}
+
 TEST_F(RolloutJudge, a_plan_names_a_new_machine_even_before_it_has_a_place_for_it) {
   facts.members.erase(facts.members.find("c"), facts.members.end());
   facts.present.plan->order = {"a"};

@@ -158,6 +158,7 @@ void Ledger::read_run(Run& run) const {
     run.orders.skipped.merge(skip.skipped);
     run.orders.left_out.merge(skip.left_out);
   }
+  for (const std::string& name : run.orders.recalled) run.orders.skipped.erase(name);
   // Release 0.4 only has "end/".
   std::vector<End> ends{record<End>("end/" + run.id).value_or(End{})};
   for (const KvEntry& entry : read(ListKv{key("halt/" + run.id + ".")})) ends.push_back(decode<End>(entry.value));

@@ -43,6 +43,7 @@ Result<Run> after_skip(Run run, const Facts& facts, const std::string& member) {
     return fail(Errc::not_found, base::in_quotes(member) + " does not take part",
                 "`hearsay rollout status " + facts.prefix + "` lists the members");
   (facts.is_present_good() ? run.orders.left_out : run.orders.skipped).insert(member);
+  run.orders.recalled.erase(member);
   // As a late member, it would get the version that has just broken it.
   if (has_halted_it && !run.halt->is_by_silence) run.orders.left_out.insert(member);
   // A failure that was reported during the stages is about the version, so it takes a `resume`.
@@ -52,11 +53,16 @@ Result<Run> after_skip(Run run, const Facts& facts, const std::string& member) {
 
 Result<Run> after_resume(Run run, const Facts& facts, const Verdict& verdict, bool is_at_once) {
   const bool is_halted = verdict.course == Verdict::Course::go_back;
-  const bool begins_again = is_halted || (facts.may_have_outdated_plan && !is_at_once);
+  const std::vector<std::string> stranded = stranded_members(facts, verdict.queue);
+  const bool begins_again = is_halted || !stranded.empty() || (facts.may_have_outdated_plan && !is_at_once);
   if (!begins_again && !is_at_once)
     return fail(Errc::wrong_state, "it is not halted (" + verdict.rollout.line() + ")",
                 "`hearsay rollout skip` continues without a member");
   run.orders.is_at_once = is_at_once;
+  for (const std::string& name : stranded) {
+    run.orders.skipped.erase(name);
+    run.orders.recalled.insert(name);
+  }
   return begins_again ? next_attempt(run, facts, ControlRollout::Action::resume) : run;
 }
 

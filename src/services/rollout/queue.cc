@@ -249,6 +249,17 @@ Queue late_queue(const Facts& facts) {
   return queue;
 }
 
+std::vector<std::string> stranded_members(const Facts& facts, const Queue& queue) {
+  const Run& run = facts.present;
+  if (facts.is_present_good() || !run.plan || !queue.counted.empty()) return {};
+  std::vector<std::string> names;
+  std::ranges::copy_if(run.orders.skipped, std::back_inserter(names), [&](const std::string& name) {
+    const Participant& member = facts.member(name);
+    return member.is_up() && member.report.excluded != run.version && !run.orders.left_out.contains(name);
+  });
+  return names;
+}
+
 std::string common_stages(const Facts& facts) {
   std::map<std::string, std::ptrdiff_t> votes;
   for (const auto& [name, member] : facts.members) {

@@ -200,6 +200,7 @@ struct Orders {
   // stored record also lists them as skipped.
   std::set<std::string> departed{};
   std::uint32_t attempts_by_skip = 0;  // the last ones, which a skip has begun, and not a `resume`
+  std::set<std::string> recalled{};    // a `resume` has taken their skips back, because no other member was left
   void each(auto field) {
     field("attempt", attempt);
     field("by_skip", attempts_by_skip);
@@ -208,6 +209,7 @@ struct Orders {
     field("skip", skipped);
     field("omit", left_out);
     field("departed", departed);
+    field("recalled", recalled);
   }
 };
 
