@@ -102,7 +102,9 @@ class Revision {
     if (member.presence == Presence::departed) {
       const bool is_unfinished = has_begun(phase) && phase != Phase::passed;
       if (is_unfinished && member.absent_for < kAbsentWait) return false;
-      if ((is_unfinished && !member.is_barred) || was_interrupted) note_interruption(name);
+      // A member reports that it applies the version before it does so, and an announcement harms no machine.
+      const bool was_trying = is_unfinished && phase != Phase::announced && !member.is_barred;
+      if (was_trying || was_interrupted) note_interruption(name);
       plan_.gone.insert(name);
       return true;
     }
