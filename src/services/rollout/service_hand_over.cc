@@ -175,9 +175,18 @@ bool Rollouts::on_hand_over(Context& context, const Origin& origin, ByteView bod
 void Rollouts::take_over_ends(const Context& context, const std::string& sender,
                               const wire::RolloutHandOver::Prefix& ends) {
   const std::string prefix(ends.prefix);
-  if (fault_of(StepRollout{prefix, "1"}) || permission_of(context, sender, prefix) != Permission::allowed) return;
-  if (const auto tracker = trackers_.find(report_key(prefix)); tracker != trackers_.end())
-    return tracker->second.on_ends(context, ends.members);
+  if (fault_of(StepRollout{prefix, "1"})) return;
+  const Permission permission = permission_of(context, sender, prefix);
+  const auto tracker = trackers_.find(report_key(prefix));
+  // It may have been barred during its trial. Its reports no longer count, so nothing else tells its end from a
+  // crash.
+  if (permission == Permission::barred && tracker != trackers_.end()) {
+    const auto own = std::ranges::find(ends.members, sender, &wire::RolloutEnds::Member::name);
+    if (own != ends.members.end() && tracker->second.facts().member(sender).is_known())
+      tracker->second.on_ends(context, {*own});
+  }
+  if (permission != Permission::allowed) return;
+  if (tracker != trackers_.end()) return tracker->second.on_ends(context, ends.members);
   for (const auto& told : ends.members) {
     if (told.name != context.config.name)
       former_.ends().remember(prefix, std::string(told.name), from_wire(told), context.now);
