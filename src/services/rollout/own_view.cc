@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "services/rollout/leave_witness.h"
 #include "services/rollout/queue.h"
@@ -156,6 +157,15 @@ bool misses_writer(const Context& context, const Facts& facts) {
          !facts.is_skipped(facts.writer);
 }
 
+// Such a member would have the plan, if there was one.
+bool has_any_member_kept_running(const Context& context, const Facts& facts) {
+  const auto written_ms = (context.now.wall - facts.written_ago).time_since_epoch() / std::chrono::milliseconds(1);
+  return std::ranges::any_of(facts.members, [&](const auto& entry) {
+    const auto& [name, member] = entry;
+    return name != context.config.name && member.is_up() && std::cmp_less(member.report.started, written_ms);
+  });
+}
+
 // Only this node's saved peers have that member. Neither a running participant nor the last plan knows of a sync
 // there.
 bool was_bystander(const Context& context, const Facts& facts, const std::string& name) {
@@ -177,8 +187,11 @@ void find_unheard_members(const Context& context, const FormerParticipants& form
   if (facts.present.plan || facts.is_present_good() || !facts.may_predate_start) return;
   const auto has_reported = [&](const std::string& name) { return facts.member(name).is_known(); };
   facts.unheard = missed_members(context, facts);
+  // Otherwise an agent without a sync may have given the version to new machines, and have the only record of that.
+  const bool excuses_bystanders = has_any_member_kept_running(context, facts);
   std::erase_if(facts.unheard, [&](const std::string& name) {
-    return was_bystander(context, facts, name) || has_left_unseen(context, facts, former, name);
+    return (excuses_bystanders && was_bystander(context, facts, name)) ||
+           has_left_unseen(context, facts, former, name);
   });
   facts.awaits_former = members.arrival().missed > 0;
   // The table gets no row for a saved member that is ephemeral.

@@ -413,6 +413,34 @@ TEST(Swarm, a_fleet_that_returns_waits_for_the_agent_that_has_outlived_it) {
   }
 }
 
+// n0, n2 and n4 have syncs. They shut down, n1 gives a deadly version to a new machine, and is down when they
+// return.
+ClusterPlan plan_with_halt_on_absent_agent(std::uint64_t seed, Duration fleet_stops_at) {
+  using std::chrono::seconds;
+  ClusterPlan plan;
+  plan.seed = seed;
+  plan.nodes = 6;
+  plan.without_sync = 3;
+  plan.data_dirs = true;
+  plan.duration = plan.patience = seconds(300);
+  if (seed % 2 == 0) plan.config.family = Family::heartbeat;
+  plan.faults = {{.what = Fault::What::deadly_rollout, .at = seconds(20), .lasts = seconds(270), .place = 1},
+                 {.what = Fault::What::join_storm, .at = seconds(30), .count = 1},
+                 {.what = Fault::What::stop, .at = seconds(90), .lasts = seconds(190), .place = 1}};
+  for (const Place place : {0u, 2u, 3u, 4u, 5u}) {
+    const Duration at = place % 2 == 0 ? fleet_stops_at : seconds(20) + std::chrono::milliseconds(900);
+    plan.faults.push_back({.what = Fault::What::stop, .at = at, .lasts = seconds(100) - at, .place = place});
+  }
+  return plan;
+}
+
+TEST(Swarm, a_fleet_that_returns_without_a_plan_waits_for_the_agent_that_has_outlived_it) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    for (const auto& what : judge(plan_with_halt_on_absent_agent(seed, std::chrono::seconds(18))).wrong)
+      ADD_FAILURE() << "seed " << seed << ": " << what;
+  }
+}
+
 // No operator helps in these plans, and the checker allows no halt of a good version.
 TEST(Swarm, machines_that_come_leave_and_shut_down_neither_halt_nor_block_a_rollout) {
   using std::chrono::seconds;
