@@ -212,6 +212,7 @@ struct RolloutParticipant {
   WallTime last_up{};
   bool ends_list = false;      // with those before it, these are all members that count for the prefix
   std::uint64_t left_run = 0;  // not 0: it counts no more, because it has left in this run, at `last_up`
+  bool is_unheard = false;     // it may have no sync; this node has missed it since a restart during a rollout
   bool operator==(const RolloutParticipant&) const = default;
 };
 struct ReadRolloutParticipants {

@@ -32,6 +32,7 @@ void add_former(Context& context, const Now& started, const FormerMember& former
 
 void Former::start(const Context& context) {
   started_ = context.now;
+  for (const FormerMember& former : missed_) context.members.arrival().missed_names.insert(former.name);
   stop_missing(context, [&](const FormerMember& former) {
     return former.name == context.config.name ||
            down_for(context, started_, former) >= context.config.serf.forget_after;

@@ -12,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -38,6 +39,7 @@ struct Arrival {
   Time joined_at = kNever;    // when a peer first answered its join
   bool is_with_seed = false;  // a seed has turned out to be this node itself, or a member that has joined it
   std::size_t missed = 0;     // members from before its restart that are not in the table yet (join/former)
+  std::set<std::string> missed_names;  // of those
   // The last node that has probed this one by name or sent it heartbeats, but was not in the table.
   std::string unknown_prober;
   Time probed_at{};

@@ -324,7 +324,8 @@ Result<void> decode_participants(const boost::json::object& object, SavedState& 
     const auto* left_run = entry.get_object().if_contains("left_run");
     boost::system::error_code error;
     state.participants.push_back({*prefix, *name, *last_up, entry.get_object().contains("ends_list"),
-                                  left_run == nullptr ? 0 : left_run->to_number<std::uint64_t>(error)});
+                                  left_run == nullptr ? 0 : left_run->to_number<std::uint64_t>(error),
+                                  entry.get_object().contains("unheard")});
     if (error) return malformed();
   }
   return {};
@@ -338,6 +339,7 @@ boost::json::array encode_participants(const std::vector<RolloutParticipant>& pa
                     {"last_up_ms", member.last_up.time_since_epoch() / std::chrono::milliseconds(1)}});
     if (member.ends_list) list.back().get_object()["ends_list"] = true;
     if (member.left_run != 0) list.back().get_object()["left_run"] = member.left_run;
+    if (member.is_unheard) list.back().get_object()["unheard"] = true;
   }
   return list;
 }

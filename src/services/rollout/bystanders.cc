@@ -62,7 +62,7 @@ class BystanderSearch {
   // Without news of its own, this node goes by what its peers have told it.
   Bystander::State state_of_unmet(const std::string& name) const {
     if (former_.has_left_lately(name)) return Bystander::State::gone;
-    if (members_.find(name).valid()) return Bystander::State::down;
+    if (members_.find(name).valid() || facts_.dropped_peers.contains(name)) return Bystander::State::down;
     if (members_.arrival().missed > 0) return Bystander::State::awaited;
     // A saved peer gets no row if a member that has kept running says that it is gone.
     return facts_.has_saved_list ? Bystander::State::gone : Bystander::State::down;

@@ -127,6 +127,9 @@ struct Facts {
   // members.
   bool awaits_former = false;
   std::vector<std::string> own_unheard{};
+  // See unheard_peers.h. Both say when each member was last up.
+  std::map<std::string, WallTime> unheard_peers{};
+  std::map<std::string, WallTime> dropped_peers{};
   std::map<std::string, Bystander> bystanders{};  // those that the plan names, or should name
   Participant unknown{};  // what member() returns for any other name; the core has no static objects
 

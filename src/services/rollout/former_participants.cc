@@ -8,6 +8,8 @@ namespace hearsay::services::rollout {
 namespace {
 
 constexpr std::size_t kLeavesKept = 256;
+// A plan waits for them without a limit, but a prefix may no longer be used.
+constexpr Duration kUnheardRemembered = std::chrono::days(30);
 
 }  // namespace
 
@@ -17,6 +19,10 @@ void FormerParticipants::resume(const std::vector<RolloutParticipant>& saved, Wa
       ends_.resume(former, now);
       continue;
     }
+    if (former.is_unheard) {
+      unheard_of(former.prefix)[former.name] = std::min<WallTime>(former.last_up, now + LastUpStep(1));
+      continue;
+    }
     // The clock may have been set back.
     of(former.prefix)[former.name] = std::min<WallTime>(former.last_up, now + LastUpStep(1));
     resumed_.insert(former.prefix);
@@ -24,12 +30,14 @@ void FormerParticipants::resume(const std::vector<RolloutParticipant>& saved, Wa
   }
   // After a long time without power, those may be up, and have only expired because this node was down.
   for (const RolloutParticipant& former : saved) {
-    if (former.left_run == 0 && former.last_up <= now - kAbsenceCounted) whole_.erase(former.prefix);
+    if (former.left_run == 0 && !former.is_unheard && former.last_up <= now - kAbsenceCounted)
+      whole_.erase(former.prefix);
   }
 }
 
 void FormerParticipants::forget(const std::string& name) {
   for (auto& [prefix, last_up] : by_prefix_) last_up.erase(name);
+  for (auto& [prefix, last_up] : unheard_) last_up.erase(name);
   note_leave(name);
 }
 
@@ -46,7 +54,8 @@ void FormerParticipants::expire(WallTime now) {
   ends_.expire(now);
   for (auto& [prefix, last_up] : by_prefix_)
     std::erase_if(last_up, [&](const auto& entry) { return entry.second <= now - kAbsenceCounted; });
-  std::erase_if(by_prefix_, [](const auto& entry) { return entry.second.empty(); });
+  for (auto* lists : {&by_prefix_, &unheard_})
+    std::erase_if(*lists, [](const auto& entry) { return entry.second.empty(); });
 }
 
 std::vector<RolloutParticipant> FormerParticipants::counted(WallTime now) const {
@@ -54,6 +63,12 @@ std::vector<RolloutParticipant> FormerParticipants::counted(WallTime now) const 
   for (const auto& [prefix, members] : by_prefix_) {
     for (const auto& [name, last_up] : members) {
       if (last_up > now - kAbsenceCounted) recent.push_back({prefix, name, last_up});
+    }
+  }
+  for (const auto& [prefix, members] : unheard_) {
+    for (const auto& [name, last_up] : members) {
+      if (last_up > now - kUnheardRemembered)
+        recent.push_back({.prefix = prefix, .name = name, .last_up = last_up, .is_unheard = true});
     }
   }
   return recent;

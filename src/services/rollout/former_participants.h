@@ -29,6 +29,8 @@ class FormerParticipants {
   // The saved list had all members that counted, so the others that this node misses do not matter.
   bool was_whole(const std::string& prefix) const { return whole_.contains(prefix); }
   LastUp& of(const std::string& prefix) { return by_prefix_[prefix]; }
+  // Any members that the last run had never heard (unheard_peers.h).
+  LastUp& unheard_of(const std::string& prefix) { return unheard_[prefix]; }
   // It has left or shut down, so it counts for no prefix.
   void forget(const std::string& name);
   // A new machine with such a name only takes its own place again.
@@ -39,11 +41,12 @@ class FormerParticipants {
   const KnownEnds& ends() const { return ends_; }
   // Forgets those that have been absent for too long to count.
   void expire(WallTime now);
-  // Without those, too.
+  // Without those, too, but with the unheard ones.
   std::vector<RolloutParticipant> counted(WallTime now) const;
 
  private:
   std::map<std::string, LastUp> by_prefix_;
+  std::map<std::string, LastUp> unheard_;
   KnownEnds ends_;
   std::set<std::string> resumed_;
   std::set<std::string> whole_;

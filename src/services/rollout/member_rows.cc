@@ -114,7 +114,8 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
   for (const std::string& name : queue.counted) add(name, 0);
   // The cluster may have forgotten them, and then no other list tells a program whom to skip.
   for (const std::string& name : facts.unheard) {
-    if (facts.member(name).is_known() || facts.former.contains(name) || name == facts.writer) add(name, 0);
+    const bool is_saved = facts.former.contains(name) || facts.dropped_peers.contains(name);
+    if (facts.member(name).is_known() || is_saved || name == facts.writer) add(name, 0);
   }
   for (const std::string& name : facts.missed) {
     if (facts.former.contains(name)) add(name, 0);

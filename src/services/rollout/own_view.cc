@@ -199,6 +199,10 @@ void find_unheard_members(const Context& context, const FormerParticipants& form
     std::ranges::copy_if(facts.former, std::back_inserter(facts.unheard),
                          [&](const std::string& name) { return !members.find(name).valid(); });
   }
+  for (const auto& [name, last_up] : facts.dropped_peers) {
+    const bool is_recent = context.now.wall - last_up < kAbsenceCounted;
+    if (is_recent && !excuses_bystanders && !facts.former.contains(name)) facts.unheard.push_back(name);
+  }
   if (!facts.awaits_former && misses_writer(context, facts)) facts.unheard.push_back(facts.writer);
   std::erase_if(facts.unheard, has_reported);
   facts.awaits_reports = facts.awaits_former || may_await_plan(context, facts) ||

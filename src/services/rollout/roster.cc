@@ -9,6 +9,7 @@
 #include "services/rollout/plan.h"
 #include "services/rollout/queue.h"
 #include "services/rollout/replacements.h"
+#include "services/rollout/unheard_peers.h"
 
 namespace hearsay::services::rollout {
 namespace {
@@ -361,6 +362,7 @@ void Roster::refresh(const Context& context, Facts& facts) {
     return !member.is_reporting && !is_recent && !expected.contains(entry.first);
   });
   std::erase_if(seen_, [&](const auto& entry) { return !facts.members.contains(entry.first); });
+  find_unheard_peers(context, *former_, facts);
   view_.refresh(context, facts);
 }
 

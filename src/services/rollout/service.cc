@@ -156,6 +156,10 @@ std::vector<RolloutParticipant> Rollouts::read(const ReadRolloutParticipants& qu
   std::vector<RolloutParticipant> all = former_.counted(question.now);
   for (const auto& [key, tracker] : trackers_)
     append_to_saved_list(tracker.facts(), now - tracker.refreshed_at(), question.now, all);
+  for (const auto& [key, tracker] : trackers_) {
+    for (const auto& [name, last_up] : tracker.facts().unheard_peers)
+      all.push_back({.prefix = tracker.facts().prefix, .name = name, .last_up = last_up, .is_unheard = true});
+  }
   // They come last, so that they are the first to go if not all can be saved.
   std::ranges::copy(former_.ends().saved_leaves(question.now), std::back_inserter(all));
   return all;
@@ -236,7 +240,8 @@ void Rollouts::ask_for_departures(Context& context) {
   const auto misses_former = [](const auto& entry) {
     const Facts& tracked = entry.second.facts();
     const bool blocks_late_turns = entry.second.verdicts().late.rollout.cause == Rollout::Cause::too_few_members;
-    return (tracked.misses_members || !tracked.own_unheard.empty() || blocks_late_turns) && !tracked.former.empty();
+    const bool is_held_up = tracked.misses_members || !tracked.own_unheard.empty() || blocks_late_turns;
+    return (is_held_up && !tracked.former.empty()) || !tracked.dropped_peers.empty();
   };
   if (std::ranges::none_of(trackers_, misses_former) || former_.counted(context.now.wall).empty())
     return departures_.stop_asking();
