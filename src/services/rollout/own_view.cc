@@ -15,13 +15,14 @@ constexpr Duration kSameIncident = std::chrono::minutes(1);
 // In one report. The others follow when these are skipped.
 constexpr std::size_t kUnheardReportedMax = 16;
 
-std::vector<std::string> missed_members(const Context& context, const Facts& facts) {
+// Those that have gone down `within` this time.
+std::vector<std::string> missed_members(const Context& context, const Facts& facts, Duration within) {
   std::vector<std::string> names;
   for (const MemberId id : context.members.order()) {
     const table::Row& row = context.members.row(id);
     if (is_seen(context.members, id) || table::is_leaving_or_left(row)) continue;
     const std::string name(context.members.name(id));
-    if (!facts.is_skipped(name) && context.now.steady - row.status_since < kAbsenceCounted) names.push_back(name);
+    if (!facts.is_skipped(name) && context.now.steady - row.status_since < within) names.push_back(name);
   }
   return names;
 }
@@ -186,7 +187,9 @@ void find_unheard_members(const Context& context, const FormerParticipants& form
   facts.own_unheard.clear();
   if (facts.present.plan || facts.is_present_good() || !facts.may_predate_start) return;
   const auto has_reported = [&](const std::string& name) { return facts.member(name).is_known(); };
-  facts.unheard = missed_members(context, facts);
+  // The wait must not end by itself, so it goes by the time of the write.
+  const Duration within = std::max(facts.written_ago, facts.version_age) + kAbsenceCounted;
+  facts.unheard = missed_members(context, facts, within);
   // Otherwise an agent without a sync may have given the version to new machines, and have the only record of that.
   const bool excuses_bystanders = has_any_member_kept_running(context, facts);
   std::erase_if(facts.unheard, [&](const std::string& name) {
@@ -200,7 +203,7 @@ void find_unheard_members(const Context& context, const FormerParticipants& form
                          [&](const std::string& name) { return !members.find(name).valid(); });
   }
   for (const auto& [name, last_up] : facts.dropped_peers) {
-    const bool is_recent = context.now.wall - last_up < kAbsenceCounted;
+    const bool is_recent = context.now.wall - last_up < within;
     if (is_recent && !excuses_bystanders && !facts.former.contains(name)) facts.unheard.push_back(name);
   }
   if (!facts.awaits_former && misses_writer(context, facts)) facts.unheard.push_back(facts.writer);
@@ -315,7 +318,7 @@ void OwnView::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
   facts.missed.clear();
   facts.misses_members = facts.may_have_outdated_plan = false;
   if (knows_fleet_) return;
-  facts.missed = missed_members(context, facts);
+  facts.missed = missed_members(context, facts, kAbsenceCounted);
   std::erase_if(facts.missed, [&](const std::string& name) {
     return (facts.has_whole_saved_list && !facts.former.contains(name)) ||
            has_left_unseen(context, facts, *former_, name);
