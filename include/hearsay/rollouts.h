@@ -207,7 +207,7 @@ inline constexpr std::string_view kRolloutReportPrefix = "_rollout:";
 // For drivers that save a node's state (Host does). After a restart, a node needs these members to tell whether it
 // is cut off from most of those that take part.
 struct RolloutParticipant {
-  std::string prefix;
+  std::string prefix;  // empty: it is a permanent member without a sync, and has left at `last_up`
   std::string name;
   WallTime last_up{};
   bool ends_list = false;      // with those before it, these are all members that count for the prefix

@@ -32,6 +32,16 @@ TEST(SavedState, clocks_and_tags_that_were_changed_at_run_time_are_kept) {
   EXPECT_FALSE(decode_state(text));
 }
 
+TEST(SavedState, each_kind_of_entry_on_rollouts_is_kept) {
+  SavedState state = kState;
+  const WallTime at(std::chrono::hours(500'000));
+  state.participants = {{.prefix = "web/", .name = "counts", .last_up = at, .ends_list = true},
+                        {.prefix = "web/", .name = "left", .last_up = at, .left_run = 7},
+                        {.prefix = "web/", .name = "unheard", .last_up = at, .is_unheard = true},
+                        {.prefix = "", .name = "left-without-sync", .last_up = at}};
+  EXPECT_EQ(decode_state(encode_state(state)).value(), state);
+}
+
 TEST(SavedState, the_record_of_events_is_kept_with_any_bytes) {
   SavedState state = kState;
   state.events = {{3},    false, {{{4}, UINT64_MAX}, {{5}, 1}}, {{{6}, "\xff", std::string(2, '\0'), true}},

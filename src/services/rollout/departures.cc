@@ -17,6 +17,7 @@ constexpr Duration kAskedAgainAfter = std::chrono::seconds(30);
 // A member may have been saved as up for so long after its leave.
 constexpr Duration kLeaveUnnoticed = std::chrono::minutes(1);
 constexpr std::size_t kDeparturesHandedOver = 256;
+constexpr std::size_t kBystanderLeavesSaved = 256;
 
 // An older leave was that of another machine with the same name.
 std::chrono::seconds leave_age_max(WallTime last_up, WallTime now) {
@@ -32,13 +33,34 @@ void Departures::on_left(Time now, const std::string& name) {
     left_at_.erase(std::ranges::min_element(left_at_, {}, [](const auto& entry) { return entry.second; }));
 }
 
-void Departures::resume(Now now) {
-  for (const RolloutParticipant& left : former_->ends().saved_leaves(now.wall))
-    on_left(now.steady - std::chrono::duration_cast<Duration>(now.wall - left.last_up), left.name);
+void Departures::on_bystander_left(WallTime now, const std::string& name) {
+  bystanders_left_at_.emplace(name, now);
+  if (bystanders_left_at_.size() > kBystanderLeavesSaved)
+    bystanders_left_at_.erase(
+        std::ranges::min_element(bystanders_left_at_, {}, [](const auto& entry) { return entry.second; }));
+}
+
+std::vector<RolloutParticipant> Departures::saved_bystanders(WallTime now) const {
+  std::vector<RolloutParticipant> saved;
+  for (const auto& [name, at] : bystanders_left_at_) {
+    if (at > now - kLeaveRemembered) saved.push_back({.prefix = "", .name = name, .last_up = at});
+  }
+  return saved;
+}
+
+void Departures::resume(Now now, const std::vector<RolloutParticipant>& saved) {
+  for (const RolloutParticipant& left : saved) {
+    if (left.prefix.empty()) on_bystander_left(std::min(left.last_up, now.wall), left.name);
+  }
+  for (const auto& leaves : {saved_bystanders(now.wall), former_->ends().saved_leaves(now.wall)}) {
+    for (const RolloutParticipant& left : leaves)
+      on_left(now.steady - std::chrono::duration_cast<Duration>(now.wall - left.last_up), left.name);
+  }
 }
 
 void Departures::on_back(std::string_view name) {
   former_->ends().forget(std::string(name));
+  bystanders_left_at_.erase(std::string(name));
   if (const auto found = left_at_.find(name); found != left_at_.end()) left_at_.erase(found);
 }
 
@@ -81,7 +103,8 @@ void Departures::on_hand_over(const Context& context, const wire::RolloutHandOve
   on_left(context.now.steady, std::string(message.sender));
 }
 
-void Departures::ask_next(Context& context, const std::vector<MemberId>& witnesses) {
+void Departures::ask_next(Context& context, const std::vector<MemberId>& witnesses,
+                          const std::vector<RolloutParticipant>& missed) {
   if (due_ != kNever && context.now.steady < due_) return;
   due_ = context.after(kAskingStep);
   const auto next = std::ranges::min_element(
@@ -90,7 +113,6 @@ void Departures::ask_next(Context& context, const std::vector<MemberId>& witness
   if (asked_at_.contains(*next) && context.now.steady - asked_at_.at(*next) < kAskedAgainAfter) return;
   asked_at_[*next] = context.now.steady;
 
-  const std::vector<RolloutParticipant> missed = former_->counted(context.now.wall);
   wire::RolloutDepartures request;
   for (const RolloutParticipant& former : missed) {
     if (request.members.size() == wire::RolloutDepartures::kMembersMax) break;

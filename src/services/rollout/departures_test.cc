@@ -33,7 +33,7 @@ TEST_F(DeparturesTest, a_leave_is_still_confirmed_after_a_restart_of_its_witness
   const Now now = context().now;
   const std::vector<RolloutParticipant> saved{{"web/", "w1", now.wall - std::chrono::seconds(100), false, 7}};
   former.resume(saved, now.wall);
-  departures.resume(now);
+  departures.resume(now, saved);
   EXPECT_EQ(confirmed("w1", 100), 1u);
   EXPECT_EQ(confirmed("w1", 99), 0u);
   EXPECT_TRUE(former.counted(now.wall).empty());
@@ -41,6 +41,19 @@ TEST_F(DeparturesTest, a_leave_is_still_confirmed_after_a_restart_of_its_witness
   EXPECT_TRUE(former.ends().saved_leaves(now.wall + std::chrono::days(30)).empty());
   departures.on_back("w1");
   EXPECT_TRUE(former.ends().saved_leaves(now.wall).empty());
+}
+
+TEST_F(DeparturesTest, so_is_the_leave_of_a_member_without_a_sync) {
+  Departures before{former};
+  before.on_bystander_left(now().wall - std::chrono::seconds(100), "p1");
+  const std::vector<RolloutParticipant> saved = before.saved_bystanders(now().wall);
+  former.resume(saved, now().wall);
+  departures.resume(now(), saved);
+  EXPECT_EQ(confirmed("p1", 100), 1u);
+  EXPECT_TRUE(former.counted(now().wall).empty());
+  EXPECT_EQ(departures.saved_bystanders(now().wall), saved);
+  departures.on_back("p1");
+  EXPECT_TRUE(departures.saved_bystanders(now().wall).empty());
 }
 
 TEST_F(DeparturesTest, a_hand_over_counts_only_for_members_of_which_this_node_has_no_later_news) {

@@ -8,13 +8,12 @@ namespace hearsay::services::rollout {
 namespace {
 
 constexpr std::size_t kLeavesKept = 256;
-// A plan waits for them without a limit, but a prefix may no longer be used.
-constexpr Duration kUnheardRemembered = std::chrono::days(30);
 
 }  // namespace
 
 void FormerParticipants::resume(const std::vector<RolloutParticipant>& saved, WallTime now) {
   for (const RolloutParticipant& former : saved) {
+    if (former.prefix.empty()) continue;  // see Departures::resume
     if (former.left_run != 0) {
       ends_.resume(former, now);
       continue;
@@ -67,7 +66,7 @@ std::vector<RolloutParticipant> FormerParticipants::counted(WallTime now) const 
   }
   for (const auto& [prefix, members] : unheard_) {
     for (const auto& [name, last_up] : members) {
-      if (last_up > now - kUnheardRemembered)
+      if (last_up > now - kLeaveRemembered)
         recent.push_back({.prefix = prefix, .name = name, .last_up = last_up, .is_unheard = true});
     }
   }

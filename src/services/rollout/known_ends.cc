@@ -11,8 +11,6 @@ namespace {
 
 constexpr std::size_t kLeavesSaved = 256;       // for each prefix
 constexpr std::size_t kKnownEndsMax = 100'000;  // for all together
-// A plan waits for a member without a limit, and a cluster may be switched off for the holidays.
-constexpr Duration kLeaveRemembered = std::chrono::days(30);
 constexpr Duration kExpiryPause = std::chrono::minutes(1);
 
 }  // namespace

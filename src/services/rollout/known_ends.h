@@ -14,6 +14,9 @@
 
 namespace hearsay::services::rollout {
 
+// A plan waits for a member without a limit, and a cluster may be switched off for the holidays.
+inline constexpr Duration kLeaveRemembered = std::chrono::days(30);
+
 using EndsByName = std::map<std::string, OrderlyEnd>;
 using EndsByPrefix = std::map<std::string, EndsByName>;
 

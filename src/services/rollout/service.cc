@@ -5,6 +5,7 @@
 
 #include "base/utf8.h"
 #include "hearsay/state.h"
+#include "membership/component/ephemeral.h"
 #include "services/kv/questions.h"
 #include "services/rollout/member_rows.h"
 #include "services/rollout/orders.h"
@@ -148,7 +149,7 @@ void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& li
 
 void Rollouts::on_command(Context& context, CommandId id, const ResumeRolloutParticipants& last) {
   former_.resume(last.participants, context.now.wall);
-  departures_.resume(context.now);
+  departures_.resume(context.now, last.participants);
   done<ResumeRolloutParticipants>(context, id, {});
 }
 
@@ -162,6 +163,7 @@ std::vector<RolloutParticipant> Rollouts::read(const ReadRolloutParticipants& qu
   }
   // They come last, so that they are the first to go if not all can be saved.
   std::ranges::copy(former_.ends().saved_leaves(question.now), std::back_inserter(all));
+  std::ranges::copy(departures_.saved_bystanders(question.now), std::back_inserter(all));
   return all;
 }
 
@@ -229,22 +231,42 @@ void Rollouts::on_kv_changed(Context& context, const std::vector<std::string>& k
 
 void Rollouts::note_departure(const Context& context, const component::Outcome& outcome) {
   if (!context.members.contains(outcome.member)) return;
-  const std::string_view name = context.members.name(outcome.member);
+  const std::string name(context.members.name(outcome.member));
   if (may_have_started(outcome)) departures_.on_back(name);
   const bool has_left = outcome.after == Status::left && !is_only_forgotten(context.members, outcome.member);
-  if (has_left || context.members.has_said_farewell(outcome.member))
-    departures_.on_left(context.now.steady, std::string(name));
+  if (has_left || context.members.has_said_farewell(outcome.member)) departures_.on_left(context.now.steady, name);
+  const auto has_it = [&](const auto& entry) { return entry.second.facts().member(name).is_known(); };
+  const bool is_bystander = !trackers_.empty() && std::ranges::none_of(trackers_, has_it);
+  if (has_left && is_bystander && !context.members.is_self(outcome.member) &&
+      !component::is_ephemeral(context.members, outcome.member))
+    departures_.on_bystander_left(context.now.wall, name);
+}
+
+// Those for which a leave would end a wait.
+std::vector<RolloutParticipant> Rollouts::missed_members(const Context& context) const {
+  std::vector<RolloutParticipant> missed = former_.counted(context.now.wall);
+  for (const auto& [key, tracker] : trackers_) {
+    const Facts& facts = tracker.facts();
+    // Its row may be much younger than its leave.
+    const WallTime last_up = context.now.wall - facts.written_ago - kAbsenceCounted;
+    for (const std::string& name : facts.own_unheard) {
+      if (facts.unheard_peers.contains(name) && !facts.former.contains(name))
+        missed.push_back({facts.prefix, name, last_up});
+    }
+  }
+  return missed;
 }
 
 void Rollouts::ask_for_departures(Context& context) {
   const auto misses_former = [](const auto& entry) {
     const Facts& tracked = entry.second.facts();
     const bool blocks_late_turns = entry.second.verdicts().late.rollout.cause == Rollout::Cause::too_few_members;
-    const bool is_held_up = tracked.misses_members || !tracked.own_unheard.empty() || blocks_late_turns;
-    return (is_held_up && !tracked.former.empty()) || !tracked.dropped_peers.empty();
+    return ((tracked.misses_members || blocks_late_turns) && !tracked.former.empty()) ||
+           !tracked.own_unheard.empty() || !tracked.dropped_peers.empty();
   };
-  if (std::ranges::none_of(trackers_, misses_former) || former_.counted(context.now.wall).empty())
-    return departures_.stop_asking();
+  if (std::ranges::none_of(trackers_, misses_former)) return departures_.stop_asking();
+  const std::vector<RolloutParticipant> missed = missed_members(context);
+  if (missed.empty()) return departures_.stop_asking();
   // A participant that has kept running would have answered the census, so the others are asked first.
   std::vector<MemberId> witnesses;
   for (const MemberId id : context.members.order()) {
@@ -257,7 +279,7 @@ void Rollouts::ask_for_departures(Context& context) {
   std::stable_partition(witnesses.begin(), witnesses.end(), [&](MemberId id) {
     return !facts.member(std::string(context.members.name(id))).is_known();
   });
-  departures_.ask_next(context, witnesses);
+  departures_.ask_next(context, witnesses, missed);
 }
 
 bool Rollouts::on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) {
