@@ -441,15 +441,16 @@ TEST(Swarm, a_fleet_that_returns_without_a_plan_waits_for_the_agent_that_has_out
   }
 }
 
-// n3 and n5 have lost their disks, so they have never heard of n1.
+// An agent that has lost its disk has never heard of n1.
 TEST(Swarm, further_restarts_of_a_fleet_do_not_end_its_wait_for_the_agent_that_has_outlived_it) {
   using std::chrono::milliseconds;
   using std::chrono::seconds;
   for (std::uint64_t seed = 1; seed <= 24; ++seed) {
     const bool has_plan = seed > 12;
     ClusterPlan plan = plan_with_halt_on_absent_agent(seed, has_plan ? milliseconds(20'900) : seconds(18));
-    for (const Place place : {3u, 5u})
-      plan.faults.push_back({.what = Fault::What::lose_disk, .at = seconds(50), .place = place});
+    plan.faults.push_back({.what = Fault::What::lose_disk, .at = seconds(50), .place = 3});
+    // Otherwise only n5 has the version.
+    if (has_plan) plan.faults.push_back({.what = Fault::What::lose_disk, .at = seconds(50), .place = 5});
     // Before or after they have declared n1 failed.
     const Duration first_restart = seconds(seed % 3 == 0 ? 110 : 145);
     for (const Duration at : {first_restart, first_restart + seconds(50)}) {
