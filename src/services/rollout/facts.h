@@ -46,6 +46,7 @@ struct Participant {
   bool is_barred = false;         // its role does not allow it to take part
   bool lacks_result = false;      // it has said farewell during its trial, but nothing says how the trial has ended
   bool is_in_unmet_zone = false;  // its zone counts as cut off, and has not been heard since this node joined
+  bool is_younger_than_version = false;  // by wall clocks, its last report is of a run that began after the write
   bool is_ephemeral = false;
   bool was_wiped_in_late_turn = false;
   std::uint64_t known_since_start = 0;  // Report::started of the first report that this node has got

@@ -530,6 +530,21 @@ TEST_F(RolloutJudge, a_resume_gives_turns_to_skipped_members_if_no_others_are_le
   EXPECT_TRUE(facts.present.orders.recalled.empty());
 }
 
+TEST_F(RolloutJudge, a_member_that_had_no_place_while_it_restarted_has_not_been_there_all_along) {
+  Plan& plan = facts.present.plan.value();
+  plan.order.pop_back();
+  plan.absent = {"f"};
+  plan.returned = {"a", "b", "c", "d", "e"};
+  plan.bystanders = {{"y", 1}};
+  facts.bystanders = {{"y", {Bystander::State::down}}};
+  EXPECT_EQ(allowed(), "a") << "f may only have been cut off";
+  facts.members.at("f").is_younger_than_version = true;
+  EXPECT_EQ(allowed(), "");
+  facts.present.plan = revise_plan(facts);
+  EXPECT_EQ(facts.present.plan->order.back(), "f");
+  EXPECT_EQ(allowed(), "");
+}
+
 TEST_F(RolloutJudge, a_plan_names_a_new_machine_even_before_it_has_a_place_for_it) {
   facts.members.erase(facts.members.find("c"), facts.members.end());
   facts.present.plan->order = {"a"};

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <utility>
 
 #include "services/rollout/leave_witness.h"
 #include "services/rollout/queue.h"
@@ -160,10 +159,9 @@ bool misses_writer(const Context& context, const Facts& facts) {
 
 // Such a member would have the plan, if there was one.
 bool has_any_member_kept_running(const Context& context, const Facts& facts) {
-  const auto written_ms = (context.now.wall - facts.written_ago).time_since_epoch() / std::chrono::milliseconds(1);
   return std::ranges::any_of(facts.members, [&](const auto& entry) {
     const auto& [name, member] = entry;
-    return name != context.config.name && member.is_up() && std::cmp_less(member.report.started, written_ms);
+    return name != context.config.name && member.is_up() && !member.is_younger_than_version;
   });
 }
 

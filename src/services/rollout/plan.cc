@@ -208,7 +208,8 @@ class Revision {
       if ((!member.may_be_up() || is_next) && !plan_.removed.contains(name)) plan_.absent.insert(name);
       if (!gets_place) continue;
       append_member(plan_, name, member);
-      if (member.report.is_resumed() && !plan_.absent.contains(name)) plan_.returned.insert(name);
+      const bool is_back = plan_.absent.contains(name) ? has_returned(facts_, name) : member.report.is_resumed();
+      if (is_back) plan_.returned.insert(name);
       plan_.absent.erase(name);
       plan_.gone.erase(name);
       plan_.removed.erase(name);

@@ -167,9 +167,12 @@ bool is_in_fleet(const Facts& facts, const std::string& name) {
 
 bool has_returned(const Facts& facts, const std::string& name) {
   const Plan& plan = facts.present.plan.value();
-  const auto noted = plan.started.find(name);
-  return plan.returned.contains(name) ||
-         (noted != plan.started.end() && facts.member(name).report.started > noted->second);
+  if (plan.returned.contains(name)) return true;
+  const Participant& member = facts.member(name);
+  if (const auto noted = plan.started.find(name); noted != plan.started.end())
+    return member.report.started > noted->second;
+  // The plan names no run of a member that has no place.
+  return plan.absent.contains(name) && !plan.added.contains(name) && member.is_younger_than_version;
 }
 
 bool may_have_forgotten_trial(const Facts& facts, const std::string& name) {

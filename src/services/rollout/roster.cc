@@ -88,6 +88,10 @@ bool lacks_result_of_trial(const Facts& facts, const Participant& member, const 
          !report.has_ended && !end.has_vouched_for_end();
 }
 
+bool has_started_since(const Report& report, WallTime time) {
+  return std::cmp_greater_equal(report.started, time.time_since_epoch() / std::chrono::milliseconds(1));
+}
+
 // A new machine has had no turn, so only its first start tells it from its successor. Release 0.4 reports neither.
 bool has_lost_disk(const Report& before, const Report& after) {
   if (after.format < kReportFormat) return false;
@@ -162,6 +166,7 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   const MemberId id = members.find(name);
   const Status status = id.valid() ? table::status_of(members.row(id)) : Status::left;
   member.has_left = status == Status::left;
+  member.is_younger_than_version = has_started_since(member.report, context.now.wall - facts.written_ago);
   member.is_in_unmet_zone = is_in_unmet_zone(members, id);
   if (!id.valid()) member.is_reporting = false;
   // The report of a barred member is dropped, so only those without one need the look-up.
