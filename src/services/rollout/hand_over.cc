@@ -45,7 +45,12 @@ HandOver::Next HandOver::proceed(Context& context, const Witnesses& witnesses, B
     asked_at_ = now;
     --wanted;
   }
-  if (streams_.empty() && (confirmed_ > 0 || !witnesses.may_grow)) return finish(context);
+  // A member that has just joined declines until it has its peer's table. Without a command, nobody waits for the
+  // further tries.
+  const bool tries_again =
+      commands_.empty() && streams_.empty() && confirmed_ == 0 && !was_declined_ && !asked_.empty();
+  if (tries_again) asked_.clear();
+  if (!tries_again && streams_.empty() && (confirmed_ > 0 || !witnesses.may_grow)) return finish(context);
   due_ = std::min(deadline_, context.after(kHandOverPatience));
   return Next::nothing;
 }
