@@ -103,9 +103,9 @@ class Judge {
     const bool is_careful = !run_.orders.is_at_once;
     if (is_careful && !facts_.unheard.empty())
       return block(Cause::member_silent,
-                   "these members are down, and may have tried the version before this agent started: " +
+                   "these members are down, and may have tried or halted the version before this agent started: " +
                        base::listed(facts_.unheard) +
-                       "; use `hearsay rollout skip` if the version is not the cause");
+                       "; start them, and use `hearsay rollout skip` only for those that are gone");
     const bool awaits_reports = is_careful && facts_.awaits_reports;
     // A plan is due even if all that count are down. Only it tells a new machine that it is not the whole fleet.
     const auto counts = [this](const auto& member) {

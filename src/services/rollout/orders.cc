@@ -57,7 +57,9 @@ Result<Run> after_resume(Run run, const Facts& facts, const Verdict& verdict, bo
   const bool begins_again = is_halted || !stranded.empty() || (facts.may_have_outdated_plan && !is_at_once);
   if (!begins_again && !is_at_once)
     return fail(Errc::wrong_state, "it is not halted (" + verdict.rollout.line() + ")",
-                "`hearsay rollout skip` continues without a member");
+                verdict.queue.counted.empty()
+                    ? "start a member that takes part and has not failed, or write other values"
+                    : "`hearsay rollout skip` continues without a member");
   run.orders.is_at_once = is_at_once;
   for (const std::string& name : stranded) {
     run.orders.skipped.erase(name);

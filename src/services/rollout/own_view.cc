@@ -157,6 +157,11 @@ bool misses_writer(const Context& context, const Facts& facts) {
          !facts.is_skipped(facts.writer);
 }
 
+// A running member has heard it leave or shut down, and so has its records.
+bool has_handed_over(const Facts& facts, const FormerParticipants& former, const std::string& name) {
+  return former.has_left_lately(name) && !facts.former.contains(name);
+}
+
 // Such a member would have the plan, if there was one.
 bool has_any_member_kept_running(const Context& context, const Facts& facts) {
   return std::ranges::any_of(facts.members, [&](const auto& entry) {
@@ -191,8 +196,7 @@ void find_unheard_members(const Context& context, const FormerParticipants& form
   // Otherwise an agent without a sync may have given the version to new machines, and have the only record of that.
   const bool excuses_bystanders = has_any_member_kept_running(context, facts);
   std::erase_if(facts.unheard, [&](const std::string& name) {
-    return (excuses_bystanders && was_bystander(context, facts, name)) ||
-           has_left_unseen(context, facts, former, name);
+    return (excuses_bystanders && was_bystander(context, facts, name)) || has_handed_over(facts, former, name);
   });
   facts.awaits_former = members.arrival().missed > 0;
   // The table gets no row for a saved member that is ephemeral.

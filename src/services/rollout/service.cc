@@ -250,8 +250,7 @@ std::vector<RolloutParticipant> Rollouts::missed_members(const Context& context)
     // Its row may be much younger than its leave.
     const WallTime last_up = context.now.wall - facts.written_ago - kAbsenceCounted;
     for (const std::string& name : facts.own_unheard) {
-      if (facts.unheard_peers.contains(name) && !facts.former.contains(name))
-        missed.push_back({facts.prefix, name, last_up});
+      if (!facts.former.contains(name)) missed.push_back({facts.prefix, name, last_up});
     }
   }
   return missed;
