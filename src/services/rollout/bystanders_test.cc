@@ -29,11 +29,13 @@ class RolloutBystanders : public tests::ComponentFixture {
   Facts facts{.prefix = "web/", .present = {"new", "2"}, .good = {"old", "1"}};
 };
 
-TEST_F(RolloutBystanders, a_plan_names_members_that_have_had_time_to_report) {
+TEST_F(RolloutBystanders, a_plan_names_members_whose_values_have_come_without_a_report) {
   add(2);
+  life = 0;
   find();
   EXPECT_TRUE(make_plan(facts).bystanders.empty());
-  EXPECT_EQ(state_after(kReportWait), State::steady);
+  life = 77;
+  EXPECT_EQ(state_after({}), State::steady);
   facts.present.plan = make_plan(facts);
   EXPECT_EQ(facts.present.plan->bystanders, (std::map<std::string, std::uint64_t>{{"n2", run_in(1)}}));
   add(3);

@@ -66,7 +66,8 @@ class Revision {
     forget_outdated_ends();
     // Only when it matters or costs no further write, because a rollout is blocked while nobody can revise its
     // plan.
-    if (queue_.were_all_away || plan_ != facts_.present.plan) update_bystanders(plan_, facts_);
+    const bool matters = queue_.were_all_away || queue_.reachable == 0;
+    if (matters || plan_ != facts_.present.plan) update_bystanders(plan_, facts_);
     return plan_;
   }
 
