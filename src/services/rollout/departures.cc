@@ -52,10 +52,13 @@ void Departures::resume(Now now, const std::vector<RolloutParticipant>& saved) {
   for (const RolloutParticipant& left : saved) {
     if (left.prefix.empty()) on_bystander_left(std::min(left.last_up, now.wall), left.name);
   }
-  for (const auto& leaves : {saved_bystanders(now.wall), former_->ends().saved_leaves(now.wall)}) {
-    for (const RolloutParticipant& left : leaves)
-      on_left(now.steady - std::chrono::duration_cast<Duration>(now.wall - left.last_up), left.name);
-  }
+  const auto time_of = [&](const RolloutParticipant& left) {
+    return now.steady - std::chrono::duration_cast<Duration>(now.wall - left.last_up);
+  };
+  // They may have joined again while this node was down. So only a request, which says how recent a leave must be,
+  // gets these.
+  for (const RolloutParticipant& left : saved_bystanders(now.wall)) left_at_[left.name] = time_of(left);
+  for (const RolloutParticipant& left : former_->ends().saved_leaves(now.wall)) on_left(time_of(left), left.name);
 }
 
 void Departures::on_back(std::string_view name) {
@@ -77,7 +80,7 @@ void Departures::on_request(Context& context, StreamId stream, const wire::Rollo
 wire::RolloutDepartures Departures::latest(Time now) const {
   std::vector<wire::RolloutDepartures::Member> members;
   for (const auto& [name, at] : left_at_) {
-    if (now - at < kAbsenceCounted)
+    if (now - at < kAbsenceCounted && (former_->has_left_lately(name) || !bystanders_left_at_.contains(name)))
       members.push_back(
           {name, static_cast<std::uint32_t>(std::chrono::ceil<std::chrono::seconds>(now - at).count())});
   }
@@ -116,7 +119,9 @@ void Departures::ask_next(Context& context, const std::vector<MemberId>& witness
   wire::RolloutDepartures request;
   for (const RolloutParticipant& former : missed) {
     if (request.members.size() == wire::RolloutDepartures::kMembersMax) break;
-    const auto within = leave_age_max(former.last_up, context.now.wall);
+    const auto within = former.is_unheard
+                            ? std::chrono::ceil<std::chrono::seconds>(context.now.wall - former.last_up)
+                            : leave_age_max(former.last_up, context.now.wall);
     request.members.push_back({former.name, static_cast<std::uint32_t>(std::max<std::int64_t>(within.count(), 0))});
   }
   send_request(context, *next, wire::encoded(request));

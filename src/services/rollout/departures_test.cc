@@ -50,6 +50,9 @@ TEST_F(DeparturesTest, so_is_the_leave_of_a_member_without_a_sync) {
   former.resume(saved, now().wall);
   departures.resume(now(), saved);
   EXPECT_EQ(confirmed("p1", 100), 1u);
+  EXPECT_EQ(confirmed("p1", 99), 0u);
+  EXPECT_FALSE(former.has_left_lately("p1")) << "it may have joined again";
+  EXPECT_TRUE(departures.latest(steady).members.empty());
   EXPECT_TRUE(former.counted(now().wall).empty());
   EXPECT_EQ(departures.saved_bystanders(now().wall), saved);
   departures.on_back("p1");

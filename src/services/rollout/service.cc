@@ -245,12 +245,16 @@ void Rollouts::note_departure(const Context& context, const component::Outcome& 
 // Those for which a leave would end a wait.
 std::vector<RolloutParticipant> Rollouts::missed_members(const Context& context) const {
   std::vector<RolloutParticipant> missed = former_.counted(context.now.wall);
+  std::erase_if(missed, [](const RolloutParticipant& member) { return member.is_unheard; });
   for (const auto& [key, tracker] : trackers_) {
     const Facts& facts = tracker.facts();
-    // Its row may be much younger than its leave.
-    const WallTime last_up = context.now.wall - facts.written_ago - kAbsenceCounted;
-    for (const std::string& name : facts.own_unheard) {
-      if (!facts.former.contains(name)) missed.push_back({facts.prefix, name, last_up});
+    // After a leave from before the write, it may have joined again, and have tried the version on new machines.
+    const WallTime written = context.now.wall - facts.written_ago;
+    std::set<std::string> names(facts.own_unheard.begin(), facts.own_unheard.end());
+    for (const auto& [name, last_up] : facts.dropped_peers) names.insert(name);
+    for (const std::string& name : names) {
+      if (!facts.former.contains(name))
+        missed.push_back({.prefix = facts.prefix, .name = name, .last_up = written, .is_unheard = true});
     }
   }
   return missed;
