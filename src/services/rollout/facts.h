@@ -128,6 +128,7 @@ struct Facts {
   // members.
   bool awaits_former = false;
   std::vector<std::string> own_unheard{};
+  std::map<std::string, Report> bystander_doubts{};  // the same of agents without a sync (doubts.h)
   // See unheard_peers.h. Both say when each member was last up.
   std::map<std::string, WallTime> unheard_peers{};
   std::map<std::string, WallTime> dropped_peers{};
@@ -141,6 +142,8 @@ struct Facts {
   // An empty name stands for no version, so it matches nothing.
   bool is_good(const std::string& version) const { return !version.empty() && version == good.version; }
   bool is_present_good() const { return is_good(present.version); }
+  // Others may have made one while this node was down.
+  bool may_have_unknown_plan() const { return !present.plan && !is_present_good() && may_predate_start; }
   // The run that operators see and control.
   const Run& shown() const { return is_present_good() ? good : present; }
   // An operator has said to continue that run without this member.

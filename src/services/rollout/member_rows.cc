@@ -1,5 +1,6 @@
 #include "services/rollout/member_rows.h"
 
+#include <algorithm>
 #include <set>
 
 namespace hearsay::services::rollout {
@@ -116,6 +117,11 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
   for (const std::string& name : facts.unheard) {
     const bool is_saved = facts.former.contains(name) || facts.dropped_peers.contains(name);
     if (facts.member(name).is_known() || is_saved || name == facts.writer) add(name, 0);
+  }
+  for (const auto& [bystander, doubts] : facts.bystander_doubts) {
+    for (const std::string& name : doubts.unheard) {
+      if (std::ranges::count(facts.unheard, name) > 0) add(name, 0);
+    }
   }
   for (const std::string& name : facts.missed) {
     if (facts.former.contains(name)) add(name, 0);

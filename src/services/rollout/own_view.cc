@@ -126,9 +126,22 @@ bool may_await_plan(const Context& context, const Facts& facts) {
   });
 }
 
+// A running member has heard it leave or shut down, and so has its records.
+bool has_handed_over(const Facts& facts, const FormerParticipants& former, const std::string& name) {
+  return former.has_left_lately(name) && !facts.former.contains(name);
+}
+
 // Any member may write the plan, so it is not enough that the one with a doubt waits.
-void add_doubts_of_others(const Context& context, Facts& facts) {
+void add_doubts_of_others(const Context& context, const FormerParticipants& former, Facts& facts) {
   std::set<std::string> names;
+  for (const auto& [name, doubts] : facts.bystander_doubts) {
+    facts.awaits_reports = facts.awaits_reports || (doubts.awaits_former && is_seen(context.members, name));
+    // It may have ended since, and cannot withdraw them.
+    for (const std::string& missed : doubts.unheard) {
+      const bool is_back = facts.member(missed).is_known() || is_seen(context.members, missed);
+      if (!is_back && !has_handed_over(facts, former, missed)) names.insert(missed);
+    }
+  }
   for (const auto& [name, member] : facts.members) {
     const Report& report = member.report;
     if (name == context.config.name || (!report.awaits_former && report.unheard.empty())) continue;
@@ -157,11 +170,6 @@ bool misses_writer(const Context& context, const Facts& facts) {
          !facts.is_skipped(facts.writer);
 }
 
-// A running member has heard it leave or shut down, and so has its records.
-bool has_handed_over(const Facts& facts, const FormerParticipants& former, const std::string& name) {
-  return former.has_left_lately(name) && !facts.former.contains(name);
-}
-
 // Such a member would have the plan, if there was one.
 bool has_any_member_kept_running(const Context& context, const Facts& facts) {
   return std::ranges::any_of(facts.members, [&](const auto& entry) {
@@ -188,7 +196,7 @@ void find_unheard_members(const Context& context, const FormerParticipants& form
   facts.awaits_reports = facts.awaits_former = false;
   facts.unheard.clear();
   facts.own_unheard.clear();
-  if (facts.present.plan || facts.is_present_good() || !facts.may_predate_start) return;
+  if (!facts.may_have_unknown_plan()) return;
   const auto has_reported = [&](const std::string& name) { return facts.member(name).is_known(); };
   // The wait must not end by itself, so it goes by the time of the write.
   const Duration within = std::max(facts.written_ago, facts.version_age) + kAbsenceCounted;
@@ -214,7 +222,7 @@ void find_unheard_members(const Context& context, const FormerParticipants& form
                          (uptime < kReportWait && may_lack_reports(context, facts));
   facts.own_unheard = facts.unheard;
   facts.own_unheard.resize(std::min(facts.own_unheard.size(), kUnheardReportedMax));
-  add_doubts_of_others(context, facts);
+  add_doubts_of_others(context, former, facts);
 }
 
 // The last member that this node had contact with has left or shut down. So the network still worked after the
@@ -342,6 +350,9 @@ void OwnView::refresh(const Context& context, Facts& facts) {
   find_unheard_members(context, *former_, facts);
   // When a partition ends, the members are back before their reports. A plan would then have only this node.
   if (facts.misses_members && !facts.missed.empty()) reports_due_ = context.after(kReportWait);
+  // The same holds for the keys and doubts of an agent without a sync.
+  if (facts.awaits_former || !facts.unheard.empty())
+    reports_due_ = std::max(reports_due_, context.after(kRecordsWait));
   if (context.now.steady < reports_due_ && may_lack_reports(context, facts)) facts.awaits_reports = true;
 }
 

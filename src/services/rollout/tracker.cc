@@ -70,7 +70,8 @@ bool Tracker::is_deserted() const {
       !facts_.is_present_good() && (facts_.present.plan || facts_.present.orders.attempt > 0);
   const bool is_halted = facts_.shown().halt || shown().due == Verdict::Due::halt;
   const auto is_reporting = [](const auto& member) { return member.second.is_reporting; };
-  return !is_stale_ && !is_halted && !is_unfinished && std::ranges::none_of(facts_.members, is_reporting);
+  return !is_stale_ && !is_halted && !is_unfinished && !doubts_.are_published() &&
+         std::ranges::none_of(facts_.members, is_reporting);
 }
 
 bool Tracker::is_listed() const {
@@ -179,6 +180,7 @@ void Tracker::judge_again(const Context& context) {
   read_values(context);
   if (has_new_records_) ledger.read_records(facts_, written_);
   has_new_records_ = false;
+  doubts_.read(context, facts_);
   roster_.refresh(context, facts_);
   find_bystanders(
       context, former_, [&](const std::string& member) { return life_of(context, member); }, facts_);
@@ -371,6 +373,7 @@ void Tracker::review(Context& context) {
   due_ = is_at_rest ? kNever : context.after(kReview);
   if (is_halt_unsaved()) due_ = context.after(kSettling);
   announce_missed_halt(context);
+  if (table::is_up(context.members.self_row().verdict)) doubts_.publish(context, facts_);
   if (is_deserted()) return;
   announce(context);
   if (!table::is_up(context.members.self_row().verdict)) return;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "services/rollout/census.h"
+#include "services/rollout/doubts.h"
 #include "services/rollout/ledger.h"
 #include "services/rollout/missed_ends.h"
 #include "services/rollout/roster.h"
@@ -83,6 +84,7 @@ class Tracker {
   Roster roster_;
   Census census_;
   MissedEnds missed_ends_;
+  Doubts doubts_{services_};
   bool is_stale_ = true;
   Time refreshed_at_{};
   bool has_new_values_ = true;

@@ -442,6 +442,17 @@ TEST(Swarm, a_fleet_that_returns_without_a_plan_waits_for_the_agent_that_has_out
   }
 }
 
+// n1 has left before the members shut down, and has joined again since. So only n3 and n5 miss it.
+TEST(Swarm, a_fleet_that_returns_waits_for_an_agent_that_only_others_have_met) {
+  using std::chrono::seconds;
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    ClusterPlan plan = plan_with_halt_on_absent_agent(seed, seconds(12));
+    plan.faults.push_back({.what = Fault::What::leave, .at = seconds(6), .place = 1});
+    plan.faults.push_back({.what = Fault::What::stop, .at = seconds(11), .lasts = seconds(4), .place = 1});
+    for (const auto& what : judge(plan).wrong) ADD_FAILURE() << "seed " << seed << ": " << what;
+  }
+}
+
 // An agent that has lost its disk has never heard of n1.
 TEST(Swarm, further_restarts_of_a_fleet_do_not_end_its_wait_for_the_agent_that_has_outlived_it) {
   using std::chrono::milliseconds;

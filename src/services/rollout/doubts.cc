@@ -1,0 +1,36 @@
+#include "services/rollout/doubts.h"
+
+#include "hearsay/state.h"
+#include "services/rollout/permission.h"
+
+namespace hearsay::services::rollout {
+namespace {
+
+std::string doubts_key(const std::string& prefix) { return report_key(prefix) + ":doubts"; }
+
+}  // namespace
+
+void Doubts::read(const component::Context& context, Facts& facts) const {
+  facts.bystander_doubts.clear();
+  if (!facts.may_have_unknown_plan()) return;
+  const ReadStates question{{doubts_key(facts.prefix)}};
+  for (const NodeState& state : answer_in<ReadStates>(services_->read(question, context.now.steady))) {
+    if (state.items.empty() || state.member == context.config.name) continue;
+    // Otherwise any member could block a rollout.
+    if (permission_of(context, state.member, facts.prefix) == Permission::allowed)
+      facts.bystander_doubts[state.member] = decode<Report>(state.items.front().value);
+  }
+}
+
+void Doubts::publish(component::Context& context, const Facts& facts) {
+  const bool has_sync = facts.member(context.config.name).is_reporting;
+  const bool has_doubts = !has_sync && !facts.present.version.empty() && (facts.awaits_former || !facts.own_unheard.empty());
+  const std::string text =
+      has_doubts ? encode(Report{.awaits_former = facts.awaits_former, .unheard = facts.own_unheard}) : "";
+  if (text == published_) return;
+  published_ = text;
+  const StateWrite write{doubts_key(facts.prefix), has_doubts ? std::optional(text) : std::nullopt};
+  services_->on_command(context, Ask(CommandId{}, WriteState{{write}, true, true}));
+}
+
+}  // namespace hearsay::services::rollout

@@ -1,0 +1,26 @@
+// An agent without a sync has no report in which to say whom it misses after a restart (Facts::own_unheard). But it
+// may be the only one that knows of such a member, because that one joined while all participants were down. So it
+// publishes its doubts under a key of their own, for as long as it has any.
+#pragma once
+
+#include "services/rollout/facts.h"
+#include "services/service.h"
+
+namespace hearsay::services::rollout {
+
+class Doubts {
+ public:
+  explicit Doubts(ServiceRegistry& services) : services_(&services) {}
+
+  // Fills in Facts::bystander_doubts. REQUIRES: the records in `facts` are up to date.
+  void read(const component::Context& context, Facts& facts) const;
+  // Publishes this node's doubts if they have changed, and withdraws them when it has none.
+  void publish(component::Context& context, const Facts& facts);
+  bool are_published() const { return !published_.empty(); }
+
+ private:
+  ServiceRegistry* services_;
+  std::string published_;
+};
+
+}  // namespace hearsay::services::rollout
