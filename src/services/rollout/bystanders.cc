@@ -59,13 +59,12 @@ class BystanderSearch {
     return known_for < kReportWait ? Bystander::State::awaited : Bystander::State::restarted;
   }
 
-  // Without news of its own, this node goes by what its peers have told it.
+  // That the table lacks it says nothing. It may have joined while this node was down, and the peers may be too new
+  // to know it. They are asked whether it has left (departures.h).
   Bystander::State state_of_unmet(const std::string& name) const {
-    if (former_.has_left_lately(name)) return Bystander::State::gone;
-    if (members_.find(name).valid() || facts_.dropped_peers.contains(name)) return Bystander::State::down;
-    if (members_.arrival().missed > 0) return Bystander::State::awaited;
-    // A saved peer gets no row if a member that has kept running says that it is gone.
-    return facts_.has_saved_list ? Bystander::State::gone : Bystander::State::down;
+    if (former_.has_left_lately(name) || members_.prunes().time_of(name)) return Bystander::State::gone;
+    const bool may_turn_up = !members_.find(name).valid() && members_.arrival().missed > 0;
+    return may_turn_up ? Bystander::State::awaited : Bystander::State::down;
   }
 
   // An ephemeral member never returns, and a Serf agent has no keys.

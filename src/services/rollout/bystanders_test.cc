@@ -46,13 +46,12 @@ TEST_F(RolloutBystanders, a_plan_names_members_whose_values_have_come_without_a_
 
 TEST_F(RolloutBystanders, one_that_is_met_again_counts_only_when_its_keys_have_had_time_to_arrive) {
   facts.present.plan = Plan{.version = "new", .stages = "1", .order = {"self"}, .bystanders = {{"n2", run_in(1)}}};
-  facts.has_saved_list = true;
   table->arrival().missed = 1;
   EXPECT_EQ(state_after({}), State::awaited);
   table->arrival().missed = 0;
+  EXPECT_EQ(state_after({}), State::down) << "it may have joined while this node was down";
+  former.note_leave("n2");
   EXPECT_EQ(state_after({}), State::gone) << "a peer has said so";
-  facts.has_saved_list = false;
-  EXPECT_EQ(state_after({}), State::down) << "a new machine cannot tell";
   add(2);
   EXPECT_EQ(state_after({}), State::awaited);
   EXPECT_EQ(state_after(kRecordsWait), State::steady);

@@ -110,6 +110,12 @@ void Departures::ask_next(Context& context, const std::vector<MemberId>& witness
                           const std::vector<RolloutParticipant>& missed) {
   if (due_ != kNever && context.now.steady < due_) return;
   due_ = context.after(kAskingStep);
+  // This node may have saved such a leave itself.
+  for (const RolloutParticipant& member : missed) {
+    const auto left = bystanders_left_at_.find(member.name);
+    if (member.is_unheard && left != bystanders_left_at_.end() && left->second >= member.last_up)
+      former_->forget(member.name);
+  }
   const auto next = std::ranges::min_element(
       witnesses, {}, [this](MemberId id) { return asked_at_.contains(id) ? asked_at_.at(id) : Time::min(); });
   if (next == witnesses.end()) return;

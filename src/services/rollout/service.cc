@@ -251,7 +251,8 @@ std::vector<RolloutParticipant> Rollouts::missed_members(const Context& context)
     // After a leave from before the write, it may have joined again, and have tried the version on new machines.
     const WallTime written = context.now.wall - facts.written_ago;
     std::set<std::string> names(facts.own_unheard.begin(), facts.own_unheard.end());
-    for (const auto& [name, last_up] : facts.dropped_peers) names.insert(name);
+    const std::vector<std::string>& bystanders = tracker.verdicts().present.queue.missed_bystanders;
+    names.insert(bystanders.begin(), bystanders.end());
     for (const std::string& name : names) {
       if (!facts.former.contains(name))
         missed.push_back({.prefix = facts.prefix, .name = name, .last_up = written, .is_unheard = true});
@@ -265,7 +266,7 @@ void Rollouts::ask_for_departures(Context& context) {
     const Facts& tracked = entry.second.facts();
     const bool blocks_late_turns = entry.second.verdicts().late.rollout.cause == Rollout::Cause::too_few_members;
     return ((tracked.misses_members || blocks_late_turns) && !tracked.former.empty()) ||
-           !tracked.own_unheard.empty() || !tracked.dropped_peers.empty();
+           !tracked.own_unheard.empty() || !entry.second.verdicts().present.queue.missed_bystanders.empty();
   };
   if (std::ranges::none_of(trackers_, misses_former)) return departures_.stop_asking();
   const std::vector<RolloutParticipant> missed = missed_members(context);

@@ -27,7 +27,7 @@ void find_unheard_peers(const component::Context& context, FormerParticipants& f
   facts.unheard_peers.clear();
   facts.dropped_peers.clear();
   FormerParticipants::LastUp& saved = former.unheard_of(facts.prefix);
-  if (facts.is_present_good() || !facts.may_predate_start) {
+  if (!facts.may_have_unknown_plan()) {
     if (facts.blocked_by != Rollout::Cause::incomplete) saved.clear();
     return;
   }

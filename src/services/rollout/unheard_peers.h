@@ -11,7 +11,8 @@
 namespace hearsay::services::rollout {
 
 // Fills in Facts::unheard_peers, which this run misses, and Facts::dropped_peers, which an earlier run has missed
-// and the table lacks now. Both are empty unless an unfinished version is older than this run.
+// and the table lacks now. Both are empty unless a version without a plan is older than this run; a plan names such
+// members itself.
 void find_unheard_peers(const component::Context& context, FormerParticipants& former, Facts& facts);
 
 }  // namespace hearsay::services::rollout
