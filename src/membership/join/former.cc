@@ -32,11 +32,12 @@ void add_former(Context& context, const Now& started, const FormerMember& former
 
 void Former::start(const Context& context) {
   started_ = context.now;
-  for (const FormerMember& former : missed_) context.members.arrival().missed_names.insert(former.name);
   stop_missing(context, [&](const FormerMember& former) {
     return former.name == context.config.name ||
            down_for(context, started_, former) >= context.config.serf.forget_after;
   });
+  for (const FormerMember& former : missed_)
+    context.members.arrival().saved_peers[former.name] = former.down_since.value_or(started_.wall);
   if (missed_.empty()) return;
   alone_ = context.after(kFindWithin);
   due_ = context.after(std::max<Duration>(kFindWithin, context.config.crash.pause_max));

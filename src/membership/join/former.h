@@ -73,11 +73,7 @@ class Former {
   // The only way to shorten the list, because services wait until its published length is zero.
   template <class IsSettled>
   std::size_t stop_missing(const component::Context& context, IsSettled is_settled) {
-    const std::size_t settled = std::erase_if(missed_, [&](const FormerMember& former) {
-      if (!is_settled(former)) return false;
-      context.members.arrival().missed_names.erase(former.name);
-      return true;
-    });
+    const std::size_t settled = std::erase_if(missed_, is_settled);
     context.members.arrival().missed = missed_.size();
     return settled;
   }

@@ -6,39 +6,32 @@ namespace {
 // Leaves most of the saved list to the participants.
 constexpr std::size_t kUnheardPeersMax = 256;
 
-std::map<std::string, WallTime> peers_missed_since_start(const component::Context& context) {
-  const table::MemberTable& members = context.members;
-  std::map<std::string, WallTime> peers;
-  const auto add = [&](std::string_view name, Duration ago) {
-    if (peers.size() < kUnheardPeersMax) peers.emplace(name, std::chrono::ceil<LastUpStep>(context.now.wall - ago));
-  };
-  for (const MemberId id : members.order()) {
-    const table::Row& row = members.row(id);
-    if (row.incarnation == 0 && !members.is_self(id) && !table::is_leaving_or_left(row))
-      add(members.name(id), context.now.steady - row.status_since);
-  }
-  for (const std::string& name : members.arrival().missed_names) add(name, {});
-  return peers;
-}
-
 }  // namespace
 
 void find_unheard_peers(const component::Context& context, FormerParticipants& former, Facts& facts) {
   facts.unheard_peers.clear();
   facts.dropped_peers.clear();
-  FormerParticipants::LastUp& saved = former.unheard_of(facts.prefix);
+  FormerParticipants::LastUp& from_earlier_runs = former.unheard_of(facts.prefix);
   if (!facts.may_have_unknown_plan()) {
-    if (facts.blocked_by != Rollout::Cause::incomplete) saved.clear();
+    if (facts.blocked_by != Rollout::Cause::incomplete) from_earlier_runs.clear();
     return;
   }
   const table::MemberTable& members = context.members;
-  std::erase_if(saved, [&](const auto& entry) {
-    const std::string& name = entry.first;
-    return members.find(name).valid() || members.prunes().time_of(name) || facts.is_skipped(name);
-  });
-  facts.unheard_peers = peers_missed_since_start(context);
-  for (const auto& [name, last_up] : saved) {
-    if (!members.arrival().missed_names.contains(name)) facts.dropped_peers.emplace(name, last_up);
+  const auto is_settled = [&](const std::string& name) {
+    const MemberId id = members.find(name);
+    const bool is_heard =
+        id.valid() && (members.row(id).incarnation != 0 || table::is_leaving_or_left(members.row(id)));
+    return is_heard || members.prunes().time_of(name) || facts.is_skipped(name) || former.has_left_lately(name);
+  };
+  std::erase_if(from_earlier_runs, [&](const auto& entry) { return is_settled(entry.first); });
+  facts.unheard_peers = from_earlier_runs;
+  for (const auto& [name, last_up] : members.arrival().saved_peers) {
+    if (facts.unheard_peers.size() >= kUnheardPeersMax) break;
+    if (!is_settled(name)) facts.unheard_peers.emplace(name, std::chrono::ceil<LastUpStep>(last_up));
+  }
+  if (members.arrival().missed > 0) return;  // they may still turn up
+  for (const auto& [name, last_up] : facts.unheard_peers) {
+    if (!members.find(name).valid()) facts.dropped_peers.emplace(name, last_up);
   }
 }
 

@@ -1,7 +1,7 @@
-// A node that restarts drops the saved peers that a running member does not know (membership/join/former.h). But a
-// member that is new, or has lost its disk, has never known those that were down already. One of them may have the
-// only record of a halt, so a second restart must not end the wait for it. Therefore a node saves the peers that it
-// has not heard since its start, and keeps missing them after the next one.
+// A node that restarts drops the saved peers that another member does not know (membership/join/former.h). But a
+// member that is new, has lost its disk or was down may never have known them. One of them may have the only record
+// of a halt. So rollouts keep missing such a peer until somebody says that it has left, and save its name, or a
+// further restart would end the wait.
 #pragma once
 
 #include "services/rollout/facts.h"
@@ -10,9 +10,8 @@
 
 namespace hearsay::services::rollout {
 
-// Fills in Facts::unheard_peers, which this run misses, and Facts::dropped_peers, which an earlier run has missed
-// and the table lacks now. Both are empty unless a version without a plan is older than this run; a plan names such
-// members itself.
+// Fills in Facts::unheard_peers, which this run has not heard, and Facts::dropped_peers, which the table lacks as
+// well. Both are empty unless a version without a plan is older than this run; a plan names such members itself.
 void find_unheard_peers(const component::Context& context, FormerParticipants& former, Facts& facts);
 
 }  // namespace hearsay::services::rollout
