@@ -44,4 +44,13 @@ void append_to_saved_list(const Facts& facts, Duration age, WallTime now, std::v
   if (saved.size() > before) saved.back().ends_list = knows_all_that_count(facts, age);
 }
 
+void append_unheard_peers(const Facts& facts, std::vector<RolloutParticipant>& saved) {
+  std::map<std::string, WallTime> unsaved = facts.unheard_peers;
+  for (const RolloutParticipant& member : saved) {
+    if (member.is_unheard && member.prefix == facts.prefix) unsaved.erase(member.name);
+  }
+  for (const auto& [name, last_up] : unsaved)
+    saved.push_back({.prefix = facts.prefix, .name = name, .last_up = last_up, .is_unheard = true});
+}
+
 }  // namespace hearsay::services::rollout

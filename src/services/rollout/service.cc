@@ -157,10 +157,7 @@ std::vector<RolloutParticipant> Rollouts::read(const ReadRolloutParticipants& qu
   std::vector<RolloutParticipant> all = former_.counted(question.now);
   for (const auto& [key, tracker] : trackers_)
     append_to_saved_list(tracker.facts(), now - tracker.refreshed_at(), question.now, all);
-  for (const auto& [key, tracker] : trackers_) {
-    for (const auto& [name, last_up] : tracker.facts().unheard_peers)
-      all.push_back({.prefix = tracker.facts().prefix, .name = name, .last_up = last_up, .is_unheard = true});
-  }
+  for (const auto& [key, tracker] : trackers_) append_unheard_peers(tracker.facts(), all);
   // They come last, so that they are the first to go if not all can be saved.
   std::ranges::copy(former_.ends().saved_leaves(question.now), std::back_inserter(all));
   std::ranges::copy(departures_.saved_bystanders(question.now), std::back_inserter(all));
