@@ -36,8 +36,9 @@ void Former::start(const Context& context) {
     return former.name == context.config.name ||
            down_for(context, started_, former) >= context.config.serf.forget_after;
   });
-  for (const FormerMember& former : missed_)
-    context.members.arrival().saved_peers[former.name] = former.down_since.value_or(started_.wall);
+  for (const FormerMember& former : missed_) {
+    if (!former.down_since) context.members.arrival().saved_peers[former.name] = started_.wall;
+  }
   if (missed_.empty()) return;
   alone_ = context.after(kFindWithin);
   due_ = context.after(std::max<Duration>(kFindWithin, context.config.crash.pause_max));

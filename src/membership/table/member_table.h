@@ -38,7 +38,7 @@ struct Arrival {
   Time joined_at = kNever;    // when a peer first answered its join
   bool is_with_seed = false;  // a seed has turned out to be this node itself, or a member that has joined it
   std::size_t missed = 0;     // members from before its restart that are not in the table yet (join/former)
-  // All members from before its restart, even if it misses them no more, and when each was last taken for up.
+  // The members that were up when its last run ended, even if it misses them no more, with the time of its start.
   std::map<std::string, WallTime> saved_peers;
   // The last node that has probed this one by name or sent it heartbeats, but was not in the table.
   std::string unknown_prober;

@@ -23,10 +23,11 @@ void Doubts::read(const component::Context& context, Facts& facts) const {
 }
 
 void Doubts::publish(component::Context& context, const Facts& facts) {
+  Report doubts{.awaits_former = facts.awaits_former, .unheard = facts.own_unheard};
+  std::erase_if(doubts.unheard, [&](const std::string& name) { return !facts.unheard_peers.contains(name); });
   const bool has_sync = facts.member(context.config.name).is_reporting;
-  const bool has_doubts = !has_sync && !facts.present.version.empty() && (facts.awaits_former || !facts.own_unheard.empty());
-  const std::string text =
-      has_doubts ? encode(Report{.awaits_former = facts.awaits_former, .unheard = facts.own_unheard}) : "";
+  const bool has_doubts = !has_sync && !facts.present.version.empty() && doubts != Report{};
+  const std::string text = has_doubts ? encode(doubts) : "";
   if (text == published_) return;
   published_ = text;
   const StateWrite write{doubts_key(facts.prefix), has_doubts ? std::optional(text) : std::nullopt};

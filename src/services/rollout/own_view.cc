@@ -204,7 +204,9 @@ void find_unheard_members(const Context& context, const FormerParticipants& form
   // Otherwise an agent without a sync may have given the version to new machines, and have the only record of that.
   const bool excuses_bystanders = has_any_member_kept_running(context, facts);
   std::erase_if(facts.unheard, [&](const std::string& name) {
-    return (excuses_bystanders && was_bystander(context, facts, name)) || has_handed_over(facts, former, name);
+    const bool may_have_outlived_fleet = !excuses_bystanders && facts.unheard_peers.contains(name);
+    return (!may_have_outlived_fleet && was_bystander(context, facts, name)) ||
+           has_handed_over(facts, former, name);
   });
   facts.awaits_former = members.arrival().missed > 0;
   // The table gets no row for a saved member that is ephemeral.

@@ -1,7 +1,7 @@
 // A node that restarts drops the saved peers that another member does not know (membership/join/former.h). But a
 // member that is new, has lost its disk or was down may never have known them. One of them may have the only record
 // of a halt. So rollouts keep missing such a peer until somebody says that it has left, and save its name, or a
-// further restart would end the wait.
+// further restart would end the wait. Peers that this node has seen fail have not outlived it, and do not count.
 #pragma once
 
 #include "services/rollout/facts.h"
