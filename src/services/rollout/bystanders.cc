@@ -70,10 +70,11 @@ class BystanderSearch {
   // An ephemeral member never returns, and a Serf agent has no keys.
   bool is_candidate(MemberId id, const std::string& name) const {
     const table::Row& row = members_.row(id);
+    if (!seems_running(members_, id) || row.is_plain) return false;
+    if (facts_.member(name).is_known() || planned_.contains(name)) return false;
     // If its sync reports a moment later than its other values, the next edition drops it again.
     const bool may_yet_report = context_.now.steady - row.status_since < kReportWait && life_of_(name) == 0;
-    if (!seems_running(members_, id) || row.is_plain || may_yet_report) return false;
-    return !facts_.member(name).is_known() && !planned_.contains(name) && !component::is_ephemeral(members_, id);
+    return !may_yet_report && !component::is_ephemeral(members_, id);
   }
 
   std::set<std::string_view> planned_members() const {

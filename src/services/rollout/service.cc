@@ -228,15 +228,20 @@ void Rollouts::on_kv_changed(Context& context, const std::vector<std::string>& k
 
 void Rollouts::note_departure(const Context& context, const component::Outcome& outcome) {
   if (!context.members.contains(outcome.member)) return;
-  const std::string name(context.members.name(outcome.member));
+  const std::string_view name = context.members.name(outcome.member);
   if (may_have_started(outcome)) departures_.on_back(name);
   const bool has_left = outcome.after == Status::left && !is_only_forgotten(context.members, outcome.member);
-  if (has_left || context.members.has_said_farewell(outcome.member)) departures_.on_left(context.now.steady, name);
+  if (has_left || context.members.has_said_farewell(outcome.member))
+    departures_.on_left(context.now.steady, std::string(name));
+  if (has_left && is_permanent_bystander(context, outcome.member))
+    departures_.on_bystander_left(context.now.wall, std::string(name));
+}
+
+bool Rollouts::is_permanent_bystander(const Context& context, MemberId id) const {
+  if (trackers_.empty() || context.members.is_self(id)) return false;
+  const std::string name(context.members.name(id));
   const auto has_it = [&](const auto& entry) { return entry.second.facts().member(name).is_known(); };
-  const bool is_bystander = !trackers_.empty() && std::ranges::none_of(trackers_, has_it);
-  if (has_left && is_bystander && !context.members.is_self(outcome.member) &&
-      !component::is_ephemeral(context.members, outcome.member))
-    departures_.on_bystander_left(context.now.wall, name);
+  return std::ranges::none_of(trackers_, has_it) && !component::is_ephemeral(context.members, id);
 }
 
 // Those for which a leave would end a wait.

@@ -45,6 +45,7 @@ class Rollouts final : public Service {
   bool on_departures(Context& context, const Origin& origin, ByteView body);
   bool on_ends(Context& context, const Origin& origin, ByteView body);
   void note_departure(const Context& context, const component::Outcome& outcome);
+  bool is_permanent_bystander(const Context& context, MemberId id) const;
   std::vector<RolloutParticipant> missed_members(const Context& context) const;
   void ask_for_departures(Context& context);
   void end_deserted_trackers(const Context& context);
