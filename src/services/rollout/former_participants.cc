@@ -18,12 +18,13 @@ void FormerParticipants::resume(const std::vector<RolloutParticipant>& saved, Wa
       ends_.resume(former, now);
       continue;
     }
+    // The clock may have been set back.
+    const WallTime last_up = std::min<WallTime>(former.last_up, now + LastUpStep(1));
     if (former.is_unheard) {
-      unheard_of(former.prefix)[former.name] = std::min<WallTime>(former.last_up, now + LastUpStep(1));
+      unheard_of(former.prefix)[former.name] = last_up;
       continue;
     }
-    // The clock may have been set back.
-    of(former.prefix)[former.name] = std::min<WallTime>(former.last_up, now + LastUpStep(1));
+    of(former.prefix)[former.name] = last_up;
     resumed_.insert(former.prefix);
     if (former.ends_list) whole_.insert(former.prefix);
   }

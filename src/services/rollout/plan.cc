@@ -104,7 +104,7 @@ class Revision {
       const bool is_unfinished = has_begun(phase) && phase != Phase::passed;
       if (is_unfinished && member.absent_for < kAbsentWait) return false;
       // A member reports that it applies the version before it does so, and an announcement harms no machine.
-      const bool was_trying = is_unfinished && phase != Phase::announced && !member.is_barred;
+      const bool was_trying = is_unfinished && is_trying(phase) && !member.is_barred;
       if (was_trying || was_interrupted) note_interruption(name);
       plan_.gone.insert(name);
       return true;
