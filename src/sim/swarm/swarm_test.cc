@@ -379,25 +379,34 @@ TEST(Swarm, a_fleet_that_has_stopped_at_once_continues_its_rollout_without_a_mem
   EXPECT_LT(done_at, seconds(23 + 75));
 }
 
+// n1 has no sync. It writes a deadly version, which a new machine gets, and shuts down after 90 s.
+ClusterPlan plan_with_deadly_version_on_n1(std::uint64_t seed, Duration length, Duration machine_comes_at,
+                                           Duration n1_down_for) {
+  using std::chrono::seconds;
+  ClusterPlan plan;
+  plan.seed = seed;
+  plan.nodes = 6;
+  plan.without_sync = 3;
+  plan.data_dirs = true;
+  plan.duration = plan.patience = length;
+  if (seed % 2 == 0) plan.config.family = Family::heartbeat;
+  plan.faults = {
+      {.what = Fault::What::deadly_rollout, .at = seconds(20), .lasts = length - seconds(30), .place = 1},
+      {.what = Fault::What::join_storm, .at = machine_comes_at, .count = 1},
+      {.what = Fault::What::stop, .at = seconds(90), .lasts = n1_down_for, .place = 1}};
+  return plan;
+}
+
 // Only n1, which has no sync, runs while a new machine dies of the version. It is down when the others return.
 TEST(Swarm, a_fleet_that_returns_waits_for_the_agent_that_has_outlived_it) {
   using std::chrono::milliseconds;
   using std::chrono::seconds;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    ClusterPlan plan;
-    plan.seed = seed;
-    plan.nodes = 4;
-    plan.without_sync = 1;
-    plan.data_dirs = true;
-    plan.duration = plan.patience = seconds(200);
-    if (seed % 2 == 0) plan.config.family = Family::heartbeat;
-    plan.faults = {{.what = Fault::What::deadly_rollout, .at = seconds(20), .lasts = seconds(170), .place = 1},
-                   {.what = Fault::What::join_storm, .at = seconds(25), .count = 1},
-                   {.what = Fault::What::stop, .at = seconds(90), .lasts = seconds(80), .place = 1}};
-    // Two further agents without a sync, n3 and n5, shut down and return with the fleet.
-    if (seed > 5) {
-      plan.nodes = 6;
-      plan.without_sync = 3;
+    ClusterPlan plan = plan_with_deadly_version_on_n1(seed, seconds(200), seconds(25), seconds(80));
+    // With the later seeds, two further agents without a sync, n3 and n5, shut down and return with the fleet.
+    if (seed <= 5) {
+      plan.nodes = 4;
+      plan.without_sync = 1;
     }
     // Without their disks, they begin at the same incarnation again.
     if (seed > 10) {
@@ -418,16 +427,7 @@ TEST(Swarm, a_fleet_that_returns_waits_for_the_agent_that_has_outlived_it) {
 // return.
 ClusterPlan plan_with_halt_on_absent_agent(std::uint64_t seed, Duration fleet_stops_at) {
   using std::chrono::seconds;
-  ClusterPlan plan;
-  plan.seed = seed;
-  plan.nodes = 6;
-  plan.without_sync = 3;
-  plan.data_dirs = true;
-  plan.duration = plan.patience = seconds(300);
-  if (seed % 2 == 0) plan.config.family = Family::heartbeat;
-  plan.faults = {{.what = Fault::What::deadly_rollout, .at = seconds(20), .lasts = seconds(270), .place = 1},
-                 {.what = Fault::What::join_storm, .at = seconds(30), .count = 1},
-                 {.what = Fault::What::stop, .at = seconds(90), .lasts = seconds(190), .place = 1}};
+  ClusterPlan plan = plan_with_deadly_version_on_n1(seed, seconds(300), seconds(30), seconds(190));
   for (const Place place : {0u, 2u, 3u, 4u, 5u}) {
     const Duration at = place % 2 == 0 ? fleet_stops_at : seconds(20) + std::chrono::milliseconds(900);
     plan.faults.push_back({.what = Fault::What::stop, .at = at, .lasts = seconds(100) - at, .place = place});
