@@ -22,7 +22,8 @@ enum class Section : std::uint8_t {
   addressee = 9,
   cluster = 10,
   failed = 11,
-  forgotten_left = 12
+  forgotten_left = 12,
+  absent = 13
 };
 constexpr std::uint8_t kHasFacts = 1;
 constexpr std::uint8_t kLeft = 2;
@@ -104,6 +105,7 @@ void write_payload(ByteWriter& out, const Heartbeat& message) {
   if (message.number != 0) section(out, Section::number, [&] { out.u64(message.number); });
   if (!message.addressee.empty()) section(out, Section::addressee, [&] { out.raw(message.addressee); });
   if (!message.cluster.empty()) section(out, Section::cluster, [&] { out.raw(message.cluster); });
+  if (!message.absent.empty()) section(out, Section::absent, [&] { out.raw(message.absent); });
   if (message.forgotten.empty()) return;
   section(out, Section::forgotten, [&] {
     for (const auto& member : message.forgotten) {
@@ -248,6 +250,9 @@ Decoded<void> decode_heartbeat(ByteView body, Heartbeat& into) {
       case Section::cluster:
         if (bytes > kNameBytesMax) part.fail(DecodeError::too_large);
         (kind == Section::cluster ? into.cluster : into.addressee) = as_text(part.raw(bytes));
+        break;
+      case Section::absent:
+        into.absent = part.raw(bytes);
         break;
       case Section::forgotten_left:
         for (std::size_t i = 0; i < into.forgotten.size() && part.more(); ++i)

@@ -82,6 +82,8 @@ struct Heartbeat {
   std::string_view cluster{};
   // Section 11: the members that the sender lists as failed (join_reply).
   std::vector<std::string_view> failed{};
+  // Section 13: the members that the sender seeks (join_reply, absent_members.h).
+  ByteView absent{};
 
   // Empties all sections; vectors keep their capacity.
   void clear() {
@@ -90,6 +92,7 @@ struct Heartbeat {
     opinions.clear();
     forgotten.clear();
     failed.clear();
+    absent = {};
     reason = addressee = cluster = {};
     interval_ms = 0;
     number = 0;

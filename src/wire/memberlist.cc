@@ -104,7 +104,7 @@ void read_fields(MsgpackReader& in, Dead& m) {
 }
 void read_fields(MsgpackReader& in, PushPullHeader& m) {
   in.record(field("Nodes", m.nodes), field("UserStateLen", m.user_state_bytes), field("Join", m.join),
-            field("HsCluster", m.cluster));
+            field("HsCluster", m.cluster), field("HsAbsent", m.absent));
 }
 void read_fields(MsgpackReader& in, PushNode& m) {
   std::uint8_t state = 0;
@@ -147,6 +147,7 @@ PushPull read_push_pull(MsgpackReader& in, std::uint32_t nodes_max, std::uint32_
   if (header.nodes > nodes_max || header.user_state_bytes > bytes_max) in.fail(DecodeError::too_large);
   message.join = header.join;
   message.cluster = header.cluster;
+  message.absent = header.absent;
   if (in.ok() && header.nodes > in.rest().size() / kPushNodeBytesMin) in.fail(DecodeError::truncated);
   for (std::uint32_t i = 0; i < header.nodes && in.ok(); ++i) {
     PushNode node;
@@ -258,7 +259,11 @@ void encode_stream(ByteWriter& out, const User& message) {
 
 void encode(ByteWriter& out, const PushPullHeader& header) {
   auto map = begin_message(out, Type::push_pull);
-  map.map(header.cluster.empty() ? 3 : 4);
+  map.map(3U + (header.cluster.empty() ? 0U : 1U) + (header.absent.empty() ? 0U : 1U));
+  if (!header.absent.empty()) {
+    map.text("HsAbsent");
+    map.bytes(header.absent);
+  }
   if (!header.cluster.empty()) {
     map.text("HsCluster");
     map.text(header.cluster);
@@ -292,7 +297,8 @@ void encode(ByteWriter& out, const PushNode& node) {
 
 void encode(ByteWriter& out, const PushPull& message) {
   encode(out, PushPullHeader{static_cast<std::uint32_t>(message.nodes.size()),
-                             static_cast<std::uint32_t>(message.user_state.size()), message.join, message.cluster});
+                             static_cast<std::uint32_t>(message.user_state.size()), message.join, message.cluster,
+                             message.absent});
   for (const PushNode& node : message.nodes) encode(out, node);
   out.raw(message.user_state);
 }

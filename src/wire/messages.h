@@ -133,6 +133,7 @@ struct PushPullHeader {
   std::uint32_t user_state_bytes = 0;
   bool join = false;
   std::string_view cluster{};  // the sender's; told by hearsay nodes that have a name for it
+  ByteView absent{};           // in a hearsay node's answer to a join (absent_members.h)
 };
 
 // One row of a push/pull. Name, Addr, Port, Meta, Incarnation, State, Vsn.
@@ -152,6 +153,7 @@ struct PushPull {
   std::vector<PushNode> nodes;
   ByteView user_state;
   std::string_view cluster{};  // as in the header
+  ByteView absent{};           // likewise
 };
 
 // 8: bytes for the application; with the swim protocol, a Serf message. On a stream, {UserMsgLen} comes first.

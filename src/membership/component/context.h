@@ -10,6 +10,7 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <span>
 #include <utility>
@@ -281,6 +282,9 @@ class Introduction {
   virtual StreamId greet(Context& /*context*/, const Address& /*peer*/, std::string_view /*node*/) { return {}; }
   virtual StreamId introduce(Context& context, const Address& peer, std::string_view node) = 0;
 };
+
+// The members that this node seeks, encoded for its answer to a join (wire/absent_members.h).
+using AbsentMembers = std::function<Bytes(const Context&)>;
 
 // The claim of a member that has come back at another address, with an incarnation above its former one. The member
 // hears of it, and refutes with its own facts.

@@ -86,6 +86,75 @@ TEST_P(FormerTest, a_member_that_the_running_cluster_no_longer_knows_is_not_miss
   EXPECT_EQ(failures_told(1), "");
 }
 
+// n4 joins while n3 is down, and then all members that n3 knows go away.
+class AbsenteesTest : public FormerTest {
+ protected:
+  void add_newcomer(std::uint8_t last, std::uint8_t seed) {
+    link_.add(config_, last);
+    link_.join(last - 1U, seed);
+    link_.pass(seconds(2));
+  }
+  void let_n3_fail() {
+    link_.kill(2);
+    link_.pass(seconds(20));
+    ASSERT_EQ(link_.status(0, "n3"), "failed");
+  }
+  void return_after_the_old_members_have_gone() {
+    link_.kill(0);
+    link_.kill(1);
+    revive(2, former({"1", "2"}));
+    link_.pass(10 * config_.contact.reconnect_interval);
+  }
+};
+
+TEST_P(AbsenteesTest, a_newcomer_finds_a_member_that_had_failed_before_it_joined) {
+  let_n3_fail();
+  add_newcomer(4, 1);
+  EXPECT_EQ(link_.status(3, "n3"), "unknown");
+  return_after_the_old_members_have_gone();
+  EXPECT_EQ(link_.status(3, "n3"), "alive");
+  EXPECT_EQ(link_.status(2, "n4"), "alive");
+}
+
+TEST_P(AbsenteesTest, a_newcomer_finds_a_member_that_its_seed_has_missed_since_a_restart) {
+  kill_all();
+  revive(0, former({"3"}));
+  add_newcomer(4, 1);
+  link_.kill(0);
+  revive(2, former({"1"}));
+  link_.pass(10 * config_.contact.reconnect_interval);
+  EXPECT_EQ(link_.status(2, "n4"), "alive");
+}
+
+TEST_P(AbsenteesTest, newcomers_pass_the_name_on) {
+  let_n3_fail();
+  add_newcomer(4, 1);
+  add_newcomer(5, 4);
+  link_.kill(3);
+  return_after_the_old_members_have_gone();
+  EXPECT_EQ(link_.status(2, "n5"), "alive");
+}
+
+TEST_P(AbsenteesTest, a_member_that_was_forced_to_leave_is_not_sought) {
+  let_n3_fail();
+  add_newcomer(4, 1);
+  link_.command(0, ForceLeave{CommandId{7}, "n3"});
+  link_.pass(seconds(5));
+  return_after_the_old_members_have_gone();
+  EXPECT_EQ(link_.status(2, "n4"), "unknown");
+}
+
+TEST_P(AbsenteesTest, a_member_is_sought_only_until_the_old_members_would_forget_it) {
+  config_.serf.forget_after = std::chrono::minutes(5);
+  let_n3_fail();
+  add_newcomer(4, 1);
+  link_.pass(config_.serf.forget_after);
+  return_after_the_old_members_have_gone();
+  EXPECT_EQ(link_.status(2, "n4"), "unknown");
+}
+
+INSTANTIATE_TEST_SUITE_P(Families, AbsenteesTest, testing::Values(Family::swim, Family::heartbeat));
+
 // Only for swim, because in the heartbeat protocol nobody tells of failed members.
 class FormerInSwimTest : public FormerTest {};
 

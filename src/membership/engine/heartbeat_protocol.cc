@@ -30,7 +30,7 @@ HeartbeatProtocol::HeartbeatProtocol(const Shared& shared, const Resources& reso
       leave_(base::Rng(resources.seed).fork("leave"), heartbeats_, [this] { return join_.is_running(); }),
       moves_(base::Rng(resources.seed).fork("moves"), join_request_),
       former_(resources.former),
-      reconnect_(base::Rng(resources.seed).fork("reconnect"), join_),
+      reconnect_(base::Rng(resources.seed).fork("reconnect"), join_, absentees_),
       key_rounds_(&key_rounds),
       own_queries_(base::Rng(resources.seed).fork("own_queries"), shared.services.queries(), keys, key_rounds,
                    nullptr) {
@@ -46,6 +46,7 @@ void HeartbeatProtocol::start(Context& context) {
   rejoin_.on_heard(context.now.steady);
   verdicts_.start(context);
   former_.start(context);
+  join_request_.tell_absent([this](const Context& later) { return absentees_.encode(later); });
   reconnect_.start(context);
 }
 
@@ -151,9 +152,18 @@ void HeartbeatProtocol::on_message(Context& context, Origin& origin, ByteView me
     case HearsayType::refused:
       return on_refused(context, *heard);
     default:
+      forget_ended_absentees(*heard);
       exchange_.on_message(context, origin, *heard);
       return ask_doubted(context);
   }
+}
+
+void HeartbeatProtocol::forget_ended_absentees(const wire::Heartbeat& message) {
+  if (absentees_.size() == 0) return;
+  for (const wire::HeartbeatEntry& entry : message.entries) {
+    if (entry.left) absentees_.forget(entry.name);
+  }
+  for (const wire::ForgottenMember& member : message.forgotten) absentees_.forget(member.name);
 }
 
 void HeartbeatProtocol::ask_doubted(Context& context) {
@@ -231,6 +241,7 @@ std::optional<std::string> HeartbeatProtocol::on_answer(Context& context, const 
   catch_up_.on_answer(origin.stream);
   rejoin_.on_heard(context.now.steady);
   join_request_.on_answer(context, origin, *heard);
+  if (!heard->absent.empty()) absentees_.on_join_answer(context, heard->absent);
   ask_doubted(context);
   context.counters.add(Count::push_pulls);
   return std::nullopt;
@@ -253,6 +264,7 @@ void HeartbeatProtocol::on_outcome(Context& context, const component::Outcome& o
   reap_.on_outcome(context, outcome);
   heartbeats_.on_outcome(context, outcome);
   former_.on_outcome(context, outcome);
+  absentees_.on_outcome(context, outcome);
   if (outcome.accepted() && outcome.claim->kind == table::Claim::Kind::missed)
     heartbeats_.begin_life(context, outcome.member);
   // A partition can delay the farewell of the previous run until the watcher knows this one.
@@ -359,7 +371,7 @@ void HeartbeatProtocol::fill(NodeInfo& info) const {
 
 void HeartbeatProtocol::hash(component::HashArchive& archive) {
   archive(heartbeats_, opinions_, exchange_, verdicts_, catch_up_, leave_, join_, moves_, reap_, former_,
-          reconnect_, rejoin_, own_queries_, warned_, introduced_, doubted_, news_);
+          absentees_, reconnect_, rejoin_, own_queries_, warned_, introduced_, doubted_, news_);
 }
 
 }  // namespace hearsay::engine

@@ -80,6 +80,7 @@ class HeartbeatProtocol final : public MembershipProtocol {
   // Returns false for a replay. Any other message from the member's own address counts as a sign of life.
   bool accept_from_member(Context& context, const Origin& origin, const wire::Heartbeat& message, MemberId sender,
                           bool answers);
+  void forget_ended_absentees(const wire::Heartbeat& message);
   // A message told something about us that we believe only in an answer, so we ask its sender.
   void ask_doubted(Context& context);
   void on_refused(Context& context, const wire::Heartbeat& message);
@@ -108,6 +109,7 @@ class HeartbeatProtocol final : public MembershipProtocol {
   join::Moves moves_;
   join::Reap reap_;
   join::Former former_;
+  join::Absentees absentees_{former_};
   join::Reconnect reconnect_;
   serf::KeyRounds* key_rounds_;
   serf::OwnQueries own_queries_;

@@ -134,6 +134,7 @@ bool SwimProtocol::route_user(Context& context, const Origin& origin, ByteView p
     if (!push_pull_.leaves_to_seed(context, join->node)) intents_.on_message(context, origin, *join);
   } else if (const auto* leave = std::get_if<wire::LeaveIntent>(&*decoded)) {
     intents_.on_message(context, origin, *leave);
+    absentees_.forget(leave->node);
     former_.drop_pruned(context);
   } else {
     context.counters.add(Count::dropped_user_message);
@@ -205,6 +206,7 @@ std::optional<std::string> SwimProtocol::on_answer(Context& context, const Origi
     const bool joined = join_.on_answer(context, origin.stream);
     if (!former_.missed().empty()) compare_memories(context, *table);
     merge_table(context, origin, *table, joined ? swim::PushPull::Role::join_answer : swim::PushPull::Role::answer);
+    if (!table->absent.empty()) absentees_.on_join_answer(context, table->absent);
     own_queries_.on_present();
     return std::nullopt;
   } else if (const auto* user = std::get_if<wire::User>(&message)) {

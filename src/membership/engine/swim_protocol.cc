@@ -26,7 +26,7 @@ SwimProtocol::SwimProtocol(const Shared& shared, const Resources& resources, ser
       correct_(base::Rng(resources.seed).fork("correct"), push_pull_),
       repair_(base::Rng(resources.seed).fork("repair")),
       former_(resources.former),
-      reconnect_(base::Rng(resources.seed).fork("reconnect"), join_),
+      reconnect_(base::Rng(resources.seed).fork("reconnect"), join_, absentees_),
       reachability_(base::Rng(resources.seed).fork("reachability")),
       name_vote_(base::Rng(resources.seed).fork("name_vote"), shared.services.queries()),
       own_queries_(base::Rng(resources.seed).fork("own_queries"), shared.services.queries(), keys, key_rounds,
@@ -44,6 +44,7 @@ void SwimProtocol::start(Context& context) {
   push_pull_.start(context);
   former_.start(context);
   sync_.tell_missed(former_.missed());
+  push_pull_.tell_absent([this](const Context& later) { return absentees_.encode(later); });
   reconnect_.start(context);
 }
 
@@ -61,6 +62,7 @@ void SwimProtocol::on_outcome(Context& context, const component::Outcome& outcom
   reap_.on_outcome(context, outcome);
   repair_.on_outcome(context, outcome);
   former_.on_outcome(context, outcome);
+  absentees_.on_outcome(context, outcome);
   reachability_.on_outcome(context, outcome);
   name_vote_.on_outcome(context, outcome);
 }
@@ -136,8 +138,8 @@ void SwimProtocol::fill(NodeInfo& info) const {
 
 void SwimProtocol::hash(component::HashArchive& archive) {
   archive(health_, clock_, intents_, leave_, own_queries_, refute_, probe_, relay_, newcomer_check_, suspicion_,
-          gossip_round_, announcements_, push_pull_, join_, moves_, correct_, reap_, repair_, former_, reconnect_,
-          reachability_, name_vote_);
+          gossip_round_, announcements_, push_pull_, join_, moves_, correct_, reap_, repair_, former_, absentees_,
+          reconnect_, reachability_, name_vote_);
   if (shared_.members.zones().is_on()) archive(roll_call_);
 }
 

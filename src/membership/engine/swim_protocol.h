@@ -143,6 +143,7 @@ class SwimProtocol final : public MembershipProtocol {
   join::Reap reap_;
   swim::ViewRepair repair_;
   join::Former former_;
+  join::Absentees absentees_{former_};
   join::Reconnect reconnect_;
   join::Reachability reachability_;
   serf::NameVote name_vote_;

@@ -109,6 +109,8 @@ void JoinRequest::welcome(Context& context, StreamId stream, std::string_view na
     if (!context.members.find(record.name).valid() && record.name != name)
       reply.forgotten.push_back({record.name, record.generation});
   }
+  const Bytes absent = absent_ ? absent_(context) : Bytes{};
+  reply.absent = absent;
   context.out.answer(stream, wire::HeartbeatOnStream{reply});
 }
 

@@ -17,6 +17,8 @@ class JoinRequest final : public component::Introduction, public component::Rece
  public:
   explicit JoinRequest(HeartbeatTable& heartbeats) : heartbeats_(&heartbeats) {}
 
+  // Answers name these (join/absentees).
+  void tell_absent(component::AbsentMembers absent) { absent_ = std::move(absent); }
   StreamId introduce(component::Context& context, const Address& peer, std::string_view node) override;
   StreamId ask_for(component::Context& context, const Address& peer, std::string_view node, SeqNo number,
                    Time deadline) override;
@@ -35,6 +37,7 @@ class JoinRequest final : public component::Introduction, public component::Rece
                         const wire::Heartbeat& look) const;
 
   HeartbeatTable* heartbeats_;
+  component::AbsentMembers absent_;
 };
 
 }  // namespace hearsay::heartbeat

@@ -11,30 +11,29 @@ namespace {
 
 bool is_far(const FormerMember& former) { return !former.meta.empty(); }
 
+}  // namespace
+
 // The wall clock may be set back after the start, and that must not begin the time again.
-Duration down_for(const Context& context, const Now& started, const FormerMember& former) {
-  const WallTime now = std::max(context.now.wall, started.wall + (context.now.steady - started.steady));
+Duration Former::down_for(const Context& context, const FormerMember& former) const {
+  const WallTime now = std::max(context.now.wall, started_.wall + (context.now.steady - started_.steady));
   return former.down_since ? std::max(now - *former.down_since, Duration{}) : Duration{};
 }
 
-void add_former(Context& context, const Now& started, const FormerMember& former, table::Claim::Kind kind) {
+void Former::add_row(Context& context, const FormerMember& former, table::Claim::Kind kind) const {
   if (!table::is_up(context.members.self_row().verdict)) return;  // we have left meanwhile
   table::Claim claim{table::AliveClaim{former.name, Incarnation{0}, former.address.ip_view(), former.address.port,
                                        former.meta, context.members.our_versions()},
                      {}};
   claim.kind = kind;
-  claim.down_for = down_for(context, started, former);
+  claim.down_for = down_for(context, former);
   claim.evidence.source = Evidence::Source::missed;
   context.submit(std::move(claim));
 }
 
-}  // namespace
-
 void Former::start(const Context& context) {
   started_ = context.now;
   stop_missing(context, [&](const FormerMember& former) {
-    return former.name == context.config.name ||
-           down_for(context, started_, former) >= context.config.serf.forget_after;
+    return former.name == context.config.name || down_for(context, former) >= context.config.serf.forget_after;
   });
   for (const FormerMember& former : missed_) {
     if (!former.down_since) context.members.arrival().saved_peers[former.name] = started_.wall;
@@ -79,13 +78,13 @@ void Former::list_far_members(Context& context) {
       far_.push_back(former);
   }
   if (stop_missing(context, is_far) == 0) return;
-  for (const FormerMember& former : far_) add_former(context, started_, former, table::Claim::Kind::remembered);
+  for (const FormerMember& former : far_) add_row(context, former, table::Claim::Kind::remembered);
 }
 
 void Former::fail(Context& context, std::vector<FormerMember> gone) {
   failed_ = std::move(gone);
   std::erase_if(failed_, is_far);
-  for (const FormerMember& former : failed_) add_former(context, started_, former, table::Claim::Kind::missed);
+  for (const FormerMember& former : failed_) add_row(context, former, table::Claim::Kind::missed);
 }
 
 }  // namespace hearsay::join

@@ -60,6 +60,7 @@ class Former {
   void list_far_members(component::Context& context);
   // Members that may still return.
   const std::vector<FormerMember>& missed() const { return missed_; }
+  Duration down_for(const component::Context& context, const FormerMember& former) const;
   // This node had peers before its restart, has looked for them, and goes on without them.
   bool is_back() const { return is_back_; }
 
@@ -78,6 +79,7 @@ class Former {
     return settled;
   }
   void fail(component::Context& context, std::vector<FormerMember> gone);
+  void add_row(component::Context& context, const FormerMember& former, table::Claim::Kind kind) const;
 
   std::vector<FormerMember> missed_;
   std::vector<FormerMember> failed_;  // claims point into these two

@@ -83,6 +83,7 @@ void Reconnect::on_time(Context& context) {
   attempt_ = context.after(context.config.contact.reconnect_interval);
   if (!table::is_up(context.members.self_row().verdict)) return;
   try_failed(context);
+  try_absentee(context);
   try_seed(context);
 }
 
@@ -93,6 +94,21 @@ void Reconnect::try_failed(Context& context) {
   const MemberId failed_one = broadcast::pick_lost(
       context.members, rng_, [&](MemberId, const table::Row& row) { return is_sought(context.config, row); });
   if (failed_one.valid()) join_member(context, failed_one);
+}
+
+bool Reconnect::misses_seed(const Context& context) const {
+  for (std::size_t i = 0; i < join_->contacts(context.config); ++i) {
+    const auto address = parse_address(read_wanted(join_->contact(context.config, i)).place);
+    if (!address || !is_there(context, *address)) return true;
+  }
+  return false;
+}
+
+void Reconnect::try_absentee(Context& context) {
+  absentees_->expire(context);
+  const auto count = static_cast<std::uint32_t>(absentees_->size());
+  if (count > 0 && misses_seed(context) && rng_.chance(reconnect_chance(count, context.members.near_up())))
+    context.out.join({absentees_->next_join_target()});
 }
 
 // Any of the seeds may be up first.

@@ -7,6 +7,8 @@
 //   seed may be on few nodes' lists. Peers that answered a join of the application are seeds, too. The host name of
 //   a seed is resolved, and a missing address is asked (join/join): a name with a hundred addresses works like a
 //   hundred seeds.
+// - a member that is down and has no row (join/absentees), like a failed one, but only while a seed is missing.
+//   Otherwise it finds the cluster by itself.
 //
 // Members that left are not contacted. Suspects are, in the heartbeat protocol with a majority's verdict.
 //
@@ -23,6 +25,7 @@
 
 #include "base/rng.h"
 #include "membership/component/context.h"
+#include "membership/join/absentees.h"
 #include "membership/join/join.h"
 
 namespace hearsay::join {
@@ -37,7 +40,8 @@ inline constexpr Duration kAlonePause = std::chrono::milliseconds(50);
 
 class Reconnect {
  public:
-  Reconnect(base::Rng rng, Join& join) : rng_(rng), alone_rng_(rng.fork("alone")), join_(&join) {}
+  Reconnect(base::Rng rng, Join& join, Absentees& absentees)
+      : rng_(rng), alone_rng_(rng.fork("alone")), join_(&join), absentees_(&absentees) {}
 
   void start(component::Context& context);
   void on_pause(component::Context& context, Duration length);
@@ -51,6 +55,8 @@ class Reconnect {
 
  private:
   void try_failed(component::Context& context);
+  bool misses_seed(const component::Context& context) const;
+  void try_absentee(component::Context& context);
   void try_all(component::Context& context);
   void try_seed(component::Context& context);
   bool is_outside(const component::Context& context) const;
@@ -63,6 +69,7 @@ class Reconnect {
   Time alone_ = kNever;  // next contact with a seed while nobody is known
   Duration alone_pause_ = kAlonePause;
   Join* join_;
+  Absentees* absentees_;
 };
 
 }  // namespace hearsay::join

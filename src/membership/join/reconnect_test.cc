@@ -44,7 +44,9 @@ class ReconnectTest : public tests::ComponentFixture {
     StreamId introduce(component::Context&, const Address&, std::string_view) override { return {}; }
   } nobody;
   Join joins{nobody};
-  Reconnect reconnect{base::Rng(1), joins};
+  Former former{{}};
+  Absentees absentees{former};
+  Reconnect reconnect{base::Rng(1), joins, absentees};
 };
 
 TEST_F(ReconnectTest, failed_members_are_contacted_and_nobody_else) {

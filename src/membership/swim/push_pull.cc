@@ -189,8 +189,9 @@ void PushPull::exchange_with(Context& context, MemberId member) {
   send_table(context, context.members.address(member));
 }
 
-wire::PushPull PushPull::own_table(const Context& context, bool join, ByteView user_state) const {
+wire::PushPull PushPull::own_table(const Context& context, bool join, ByteView user_state, ByteView absent) const {
   wire::PushPull table = make_push_pull(context, join, user_state);
+  table.absent = absent;
   if (unheard_zones_.empty()) return table;
   // Until this node has tried these zones itself, it must not pass their members on as alive.
   for (wire::PushNode& node : table.nodes) {
@@ -228,7 +229,7 @@ void PushPull::ask_seed(Context& context, const Address& seed) {
 void PushPull::answer(Context& context, StreamId stream, bool join) {
   Bytes state;
   user_state_->write(context, state);
-  context.out.answer(stream, own_table(context, join, state));
+  context.out.answer(stream, own_table(context, join, state, absent_members(context, join)));
 }
 
 void PushPull::answer_request(Context& context, StreamId stream, const wire::PushPull& request) {
@@ -237,7 +238,7 @@ void PushPull::answer_request(Context& context, StreamId stream, const wire::Pus
     Bytes state;
     user_state_->write(context, state);
     base::ByteWriter writer(out);
-    wire::encode(writer, own_table(context, request.join, state));
+    wire::encode(writer, own_table(context, request.join, state, absent_members(context, request.join)));
   };
   // A node that joins must get the latest word about its own last run. Later it only looks for new members.
   context.out.answer_encoded(stream, request.join ? for_joins_.get(context, context.members.version(), write)

@@ -41,6 +41,8 @@ class PushPull final : public component::Introduction, public component::Recepti
       : rng_(rng), user_state_(&user_state), catch_up_(rng.fork("catch_up")) {}
 
   void start(component::Context& context);
+  // Answers to joins name these (join/absentees).
+  void tell_absent(component::AbsentMembers absent) { absent_ = std::move(absent); }
   // Sends a ping that only `node` answers, and only if it is in our cluster. Serf agents ignore the cluster.
   StreamId greet(component::Context& context, const Address& peer, std::string_view node) override;
   // Asks to join, by exchanging tables.
@@ -90,7 +92,11 @@ class PushPull final : public component::Introduction, public component::Recepti
   bool inherit_suspect(component::Context& context, const component::Origin& origin, const wire::PushNode& node);
   // A random member that is alive; invalid if there is none.
   MemberId anyone(const component::Context& context);
-  wire::PushPull own_table(const component::Context& context, bool join, ByteView user_state) const;
+  wire::PushPull own_table(const component::Context& context, bool join, ByteView user_state,
+                           ByteView absent = {}) const;
+  Bytes absent_members(const component::Context& context, bool join) const {
+    return join && absent_ ? absent_(context) : Bytes{};
+  }
   void note_unheard_zone(const component::Context& context, MemberId member);
   void send_table(component::Context& context, const Address& peer);
   // Sends only our own row, and gets the table.
@@ -105,6 +111,7 @@ class PushPull final : public component::Introduction, public component::Recepti
 
   base::Rng rng_;
   component::UserState* user_state_;
+  component::AbsentMembers absent_;
   Time tick_ = kNever;
   CatchUp catch_up_;
   Time unknown_since_{};                 // to the members that answer us; Time{}: the latest one knows us

@@ -112,6 +112,8 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {437132, "a member that had only announced its turn shut down, and counted against the version"},
       {444546, "a member was barred in its trial and left, and a node that had missed its intent halted"},
       {470616, "a returning member got the last witness's hand-over before its table, and was not asked again"},
+      {394103, "a member that was down never found the newcomer that had outlived their seed"},
+      {318994, "the same with swim"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
