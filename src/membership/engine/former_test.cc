@@ -175,6 +175,14 @@ TEST_P(FormerInSwimTest, a_failed_member_stays_so_for_those_who_restart_one_afte
   EXPECT_EQ(link_.status(1, "n3"), "failed");
 }
 
+TEST_P(FormerInSwimTest, a_node_that_returns_finds_the_members_that_probe_it) {
+  link_.kill(2);
+  revive(2, former({"7"}));
+  link_.pass(6 * config_.swim.probe_interval);
+  EXPECT_EQ(link_.status(2, "n1"), "alive");
+  EXPECT_EQ(link_.status(2, "n2"), "alive");
+}
+
 TEST_P(FormerInSwimTest, two_restarted_nodes_still_find_a_third_one_failed) {
   kill_all();
   revive(0, former({"2", "3"}));

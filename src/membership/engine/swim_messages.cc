@@ -35,6 +35,7 @@ void SwimProtocol::on_message(Context& context, Origin& origin, ByteView message
         return protocol.on_outsider(context, origin.from);
       }
       const MemberId sender = protocol.probe_.on_message(context, origin, ping);
+      if (!sender.valid()) protocol.unknown_prober_.on_ping(context, origin.from, ping);
       // Nodes on one machine differ only in their ports.
       const bool certain = sender.valid() && !context.members.is_self(sender) &&
                            context.members.row(sender).port == origin.from.port;

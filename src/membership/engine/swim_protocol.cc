@@ -138,8 +138,8 @@ void SwimProtocol::fill(NodeInfo& info) const {
 
 void SwimProtocol::hash(component::HashArchive& archive) {
   archive(health_, clock_, intents_, leave_, own_queries_, refute_, probe_, relay_, newcomer_check_, suspicion_,
-          gossip_round_, announcements_, push_pull_, join_, moves_, correct_, reap_, repair_, former_, absentees_,
-          reconnect_, reachability_, name_vote_);
+          gossip_round_, announcements_, push_pull_, unknown_prober_, join_, moves_, correct_, reap_, repair_,
+          former_, absentees_, reconnect_, reachability_, name_vote_);
   if (shared_.members.zones().is_on()) archive(roll_call_);
 }
 

@@ -32,6 +32,7 @@
 #include "membership/swim/relay.h"
 #include "membership/swim/roll_call.h"
 #include "membership/swim/suspicion.h"
+#include "membership/swim/unknown_prober.h"
 #include "membership/swim/view_repair.h"
 
 namespace hearsay::engine {
@@ -111,6 +112,7 @@ class SwimProtocol final : public MembershipProtocol {
     f(self.gossip_round_);
     f(self.announcements_);
     f(self.push_pull_);
+    f(self.unknown_prober_);
     f(self.correct_);
     f(self.reap_);
     f(self.intents_);
@@ -137,6 +139,7 @@ class SwimProtocol final : public MembershipProtocol {
   swim::GossipRound gossip_round_;
   swim::Announcements announcements_;
   swim::PushPull push_pull_;
+  swim::UnknownProber unknown_prober_{push_pull_};
   join::Join join_;
   join::Moves moves_;
   swim::Correct correct_;

@@ -61,6 +61,8 @@ class PushPull final : public component::Introduction, public component::Recepti
   Compared on_message(component::Context& context, const component::Origin& origin, const wire::Ack& ack);
   void on_stream_end(component::Context& context, StreamId stream);
   void exchange_with(component::Context& context, MemberId member);
+  // The same with a node that is not in the table.
+  void send_table(component::Context& context, const Address& peer);
   bool leaves_to_seed(const component::Context& context, std::string_view member) {
     return catch_up_.leaves_to_seed(context, member);
   }
@@ -98,7 +100,6 @@ class PushPull final : public component::Introduction, public component::Recepti
     return join && absent_ ? absent_(context) : Bytes{};
   }
   void note_unheard_zone(const component::Context& context, MemberId member);
-  void send_table(component::Context& context, const Address& peer);
   // Sends only our own row, and gets the table.
   void ask_seed(component::Context& context, const Address& seed);
   void compare_with(component::Context& context, MemberId member);

@@ -114,6 +114,8 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {470616, "a returning member got the last witness's hand-over before its table, and was not asked again"},
       {394103, "a member that was down never found the newcomer that had outlived their seed"},
       {318994, "the same with swim"},
+      {502779, "a member returned among newcomers that knew it, and took itself for alone for 15 s"},
+      {558749, "a member shut down without a farewell to the newcomers that had probed it for 4 s"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)

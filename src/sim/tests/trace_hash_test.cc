@@ -17,7 +17,7 @@ TEST(TraceHash, of_a_plain_cluster) {
   plan.network.loss = 0.05;
   plan.network.jitter = std::chrono::milliseconds(2);
   plan.faults = {{.what = Fault::What::crash, .at = std::chrono::seconds(10), .place = 3}};
-  EXPECT_EQ(hash_of(plan), 12099145207937055947u);
+  EXPECT_EQ(hash_of(plan), 14557166581704273295u);
 }
 
 TEST(TraceHash, of_a_cluster_with_log_normal_latency) {
@@ -27,12 +27,12 @@ TEST(TraceHash, of_a_cluster_with_log_normal_latency) {
   plan.network.duplicate = 0.1;
   plan.network.reorder = 0.1;
   plan.network.bandwidth = 100'000;
-  EXPECT_EQ(hash_of(plan), 7705572529992393344u);
+  EXPECT_EQ(hash_of(plan), 11619059718788349392u);
 }
 
 TEST(TraceHash, of_some_seeds_of_the_swarm) {
-  EXPECT_EQ(hash_of(swarm_plan(2)), 2715558653320380862u);
-  EXPECT_EQ(hash_of(swarm_plan(11)), 16856910702333588584u);
+  EXPECT_EQ(hash_of(swarm_plan(2)), 10858410562203118192u);
+  EXPECT_EQ(hash_of(swarm_plan(11)), 8212563555678536508u);
   EXPECT_EQ(hash_of(swarm_plan(27)), 5998525801404378288u);
 }
 

@@ -118,7 +118,8 @@ TEST(Updates, views_that_differ_in_old_news_are_repaired_without_the_periodic_ex
   add(std::span(members).first(2));
   cluster.run_for(seconds(30));
   add(std::span(members).last(2));
-  cluster.network().block(0, 2);  // so n2 can learn of n0 only from the table of n1
+  cluster.network().block(0, 2);                                // so n2 can learn of n0 only from the table of n1
+  cluster.command(2, SetTags{CommandId{1}, {{"new", "yes"}}});  // or n1 would ask its unknown prober for its table
   cluster.run_for(seconds(5));
   ASSERT_FALSE(cluster.node(2).member("n0").has_value());
   cluster.run_for(seconds(15));
