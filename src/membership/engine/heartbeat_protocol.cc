@@ -260,6 +260,7 @@ void HeartbeatProtocol::after_outcome(Context& context) {
 void HeartbeatProtocol::on_outcome(Context& context, const component::Outcome& outcome) {
   exchange_.on_outcome(context, outcome);
   catch_up_.on_outcome(context, outcome);
+  rejoin_.on_outcome(context, outcome);
   moves_.on_outcome(context, outcome);
   reap_.on_outcome(context, outcome);
   heartbeats_.on_outcome(context, outcome);

@@ -3,9 +3,12 @@
 // Members ignore the datagrams of a node that they do not know. So if all that knew this node have restarted
 // without saving it, only another join ends its isolation. join/reconnect would wait until it has declared them
 // failed.
+//
+// A newcomer does not wait at all if the only member that it has heard is gone. That one may not have told the
+// others of it yet.
 #pragma once
 
-#include <algorithm>
+#include <utility>
 
 #include "membership/component/context.h"
 #include "membership/component/join_target.h"
@@ -21,14 +24,26 @@ class Rejoin {
   // A member was heard, or this process could not listen.
   void on_heard(Time now) { heard_ = now; }
 
+  void on_outcome(const component::Context& context, const component::Outcome& outcome) {
+    const table::MemberTable& members = context.members;
+    if (!outcome.accepted() || !members.contains(outcome.member) || members.arrival().joined_at == kNever) return;
+    if (members.row(outcome.member).last_contact != Time{} && !is_running(members, outcome.member))
+      has_lost_contact_ = true;
+  }
+
   // Call it at least once in each round, which takes at most `round`.
   void on_round(component::Context& context, Duration round) {
     const table::MemberTable& members = context.members;
     const Time now = context.now.steady;
+    const bool has_lost_contact = std::exchange(has_lost_contact_, false);
     if (members.up() <= 1 || !table::is_up(members.self_row().verdict)) return on_heard(now);
-    if (now - heard_ < kSilentRoundsMax * round || now - joined_ < kRoundsBetweenJoins * round) return;
-    joined_ = now;
-    context.out.join({component::join_target(members, next_peer(members))});
+    const bool is_silent = now - heard_ >= kSilentRoundsMax * round && now - joined_ >= kRoundsBetweenJoins * round;
+    if (is_silent) {
+      joined_ = now;
+      context.out.join({component::join_target(members, next_peer(members))});
+    } else if (has_lost_contact) {
+      join_unless_heard(context);
+    }
   }
 
   template <class Archive>
@@ -37,6 +52,21 @@ class Rejoin {
   }
 
  private:
+  static bool is_running(const table::MemberTable& members, MemberId id) {
+    return table::is_up(members.row(id).verdict) && !members.has_said_farewell(id);
+  }
+
+  static void join_unless_heard(component::Context& context) {
+    const table::MemberTable& members = context.members;
+    MemberId unheard;
+    for (const MemberId id : members.nearby()) {
+      if (members.is_self(id) || !is_running(members, id)) continue;
+      if (members.row(id).last_contact != Time{}) return;
+      unheard = id;
+    }
+    if (unheard.valid()) context.out.join({component::join_target(members, unheard)});
+  }
+
   // REQUIRES: another member is up.
   MemberId next_peer(const table::MemberTable& members) {
     for (;;) {
@@ -48,6 +78,7 @@ class Rejoin {
   Time heard_{};
   Time joined_{};
   std::size_t next_ = 0;
+  bool has_lost_contact_ = false;
 };
 
 }  // namespace hearsay::heartbeat

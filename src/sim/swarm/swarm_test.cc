@@ -116,6 +116,9 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {318994, "the same with swim"},
       {502779, "a member returned among newcomers that knew it, and took itself for alone for 15 s"},
       {558749, "a member shut down without a farewell to the newcomers that had probed it for 4 s"},
+      {491226,
+       "a seed left before it had told the other member of a newcomer, which missed that member's farewell"},
+      {548004, "the same when the seed shut down"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
