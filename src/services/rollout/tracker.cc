@@ -142,9 +142,12 @@ std::string Tracker::why_incomplete(const Context& context) const {
   const bool has_copy = answer_in<HasFirstCopy>(services_.read(HasFirstCopy{}, now));
   // A node counts as complete until its driver has asked for a copy, and a sync may come before that. Even one that
   // has run before may have crashed before it had saved its copy.
-  const bool may_lack_records = !has_copy || lacks_seed(context) || facts_.good.version.empty();
-  if (may_lack_records && is_still_joining(context)) return " has not joined its cluster yet";
   const Time compared_at = answer_in<kv::ReadLastComparison>(services_.read(kv::ReadLastComparison{}, now));
+  // The table is also empty when all members that it has met have left, and are forgotten.
+  const bool has_met_cluster = compared_at != Time{};
+  const bool may_lack_records =
+      !has_copy || lacks_seed(context) || (facts_.good.version.empty() && !has_met_cluster);
+  if (may_lack_records && is_still_joining(context)) return " has not joined its cluster yet";
   const bool is_copying =
       has_copy ? facts_.good.version.empty() && was_just_found(context, compared_at) : context.members.up() > 1;
   if (is_copying || !answer_in<kv::IsComplete>(services_.read(kv::IsComplete{}, now)))
