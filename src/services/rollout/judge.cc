@@ -408,6 +408,7 @@ class Judge {
   }
 
   void describe_empty_fleet() {
+    verdict_.has_nobody_to_try = true;
     if (const auto stranded = stranded_members(facts_, queue_); !is_late_ && !stranded.empty())
       return block(Cause::too_few_members, "only members that were skipped are left (" + base::listed(stranded) +
                                                "); `hearsay rollout resume` lets them try the version");

@@ -23,6 +23,7 @@ struct Verdict {
   };
   Course course = Course::undecided;
   std::set<std::string> may_begin{};
+  bool has_nobody_to_try = false;  // all that the version is for have gone, or were skipped
   // Says who is in a stage, once one of them has announced its turn. Members confirm it in their reports. That is
   // needed where views may differ: in the first stage, and among late members, who have no plan.
   std::string stage_id{};
