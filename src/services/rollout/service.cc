@@ -233,7 +233,8 @@ void Rollouts::note_departure(const Context& context, const component::Outcome& 
   const bool has_left = outcome.after == Status::left && !is_only_forgotten(context.members, outcome.member);
   if (has_left || context.members.has_said_farewell(outcome.member))
     departures_.on_left(context.now.steady, std::string(name));
-  if (has_left && is_permanent_bystander(context, outcome.member))
+  // It hands over while it is leaving, and this node may end before the leave is complete.
+  if ((has_left || outcome.after == Status::leaving) && is_permanent_bystander(context, outcome.member))
     departures_.on_bystander_left(context.now.wall, std::string(name));
 }
 

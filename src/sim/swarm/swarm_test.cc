@@ -121,6 +121,7 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {548004, "the same when the seed shut down"},
       {516045, "the last member took itself for unjoined when its ephemeral peers were forgotten"},
       {521682, "a member kept a replaced version while nobody was left to try the next one, which excluded it"},
+      {514283, "the last witness shut down while an agent without a sync was still leaving"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
