@@ -191,6 +191,18 @@ def test_a_leave_that_nobody_confirms_says_how_to_continue_the_rollout(fleet, is
     wait_until("it warns", lambda: f"`hearsay rollout skip web/ {first.name}`" in first.log_text())
 
 
+def test_an_agent_without_a_sync_warns_if_it_leaves_while_the_fleet_is_down_in_a_rollout(fleet):
+    workers = fleet.in_order(2, then="while grep -q 3 $HEARSAY_DIR/conf; do sleep 0.1; done", stages="1")
+    deployer = fleet.add()
+    wait_until("it sees them", lambda: len(names_up(deployer)) == 2)
+    run(deployer, "kv put web/conf 3 --wait 3")
+    wait_until("there is a plan", lambda: rollout(deployer)["stage"])
+    for one in workers:
+        one.end(signal.SIGTERM)
+    deployer.ask("leave", check=False)
+    deployer.says(f"`hearsay rollout skip web/ {deployer.name}`")
+
+
 def test_a_member_whose_agent_has_restarted_is_listed_only_once(fleet):
     first, second = fleet.in_order(2)
     first.sync.kill()

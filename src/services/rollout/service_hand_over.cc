@@ -76,12 +76,16 @@ void Rollouts::begin_new_run(Context& context) {
 // A member that shuts down reports again when it returns, but one that has left never does.
 std::optional<Error> Rollouts::error_of_unheard_leave(const Context& context) {
   const std::string& self = context.config.name;
-  for (const auto& [prefix, session] : sessions_) {
-    Tracker& tracker = trackers_.at(report_key(prefix));
+  for (auto& [key, tracker] : trackers_) {
     tracker.refresh(context);
     const Facts& facts = tracker.facts();
+    const std::string& prefix = facts.prefix;
     const bool is_running = !facts.present.version.empty() && !facts.is_present_good() && !facts.present.halt;
-    if (!is_running && !is_any_member_expected_back(context.members)) continue;
+    const bool is_expected = is_any_member_expected_back(context.members);
+    // Only a fleet that has been down as a whole waits for an agent without a sync (bystanders.h).
+    const bool may_be_awaited = sessions_.contains(prefix) ? is_running || is_expected
+                                                           : is_running && is_expected && !context.config.ephemeral;
+    if (!may_be_awaited) continue;
     return Error{Errc::unreachable,
                  std::string("no member that keeps running has confirmed that this one leaves ") +
                      (is_running ? "during the rollout of " : "the rollouts of ") + prefix,
