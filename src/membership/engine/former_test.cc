@@ -153,6 +153,22 @@ TEST_P(AbsenteesTest, a_member_is_sought_only_until_the_old_members_would_forget
   EXPECT_EQ(link_.status(2, "n4"), "unknown");
 }
 
+TEST_P(AbsenteesTest, ephemeral_members_find_each_other_after_a_cut_although_their_seed_is_gone) {
+  config_.ephemeral = true;
+  add_newcomer(4, 1);
+  add_newcomer(5, 1);
+  link_.pass(seconds(5));
+  for (std::size_t number = 0; number < 3; ++number) link_.kill(number);
+  link_.cut(4);
+  link_.pass(seconds(120));
+  ASSERT_EQ(link_.status(3, "n5"), "unknown");
+  ASSERT_EQ(link_.status(4, "n4"), "unknown");
+  link_.mend(4);
+  link_.pass(10 * config_.contact.reconnect_interval);
+  EXPECT_EQ(link_.status(3, "n5"), "alive");
+  EXPECT_EQ(link_.status(4, "n4"), "alive");
+}
+
 INSTANTIATE_TEST_SUITE_P(Families, AbsenteesTest, testing::Values(Family::swim, Family::heartbeat));
 
 // Only for swim, because in the heartbeat protocol nobody tells of failed members.

@@ -41,7 +41,7 @@ Bytes Absentees::encode(const Context& context) const {
     add_if_sought(absent, former.name, former.address,
                   context.config.serf.forget_after - former_->down_for(context, former));
   for (const Absentee& absentee : sought_) {
-    if (!context.members.prunes().time_of(absentee.name))
+    if (!absentee.is_ephemeral && !is_pruned(context, absentee))
       add_if_sought(absent, absentee.name, absentee.address, absentee.until - context.now.steady);
   }
   // Those that went down last are the most likely to return.
@@ -55,25 +55,38 @@ void Absentees::on_join_answer(const Context& context, ByteView encoded) {
   for (const wire::AbsentMember& told : wire::decode_absent_members(encoded)) {
     const bool is_known =
         context.members.find(told.name).valid() || std::ranges::count(sought_, told.name, &Absentee::name) > 0;
-    if (is_known || sought_.size() == wire::kAbsentMembersMax) continue;
-    if (refuses(context.config.admission, told.name, told.address, {})) continue;
+    if (is_known || refuses(context.config.admission, told.name, told.address, {})) continue;
     const Duration time_left = std::chrono::seconds(told.seek_seconds);
-    sought_.push_back({std::string(told.name), told.address,
-                       context.after(std::min(time_left, context.config.serf.forget_after))});
+    add({std::string(told.name), told.address,
+         context.after(std::min(time_left, context.config.serf.forget_after))});
   }
 }
 
+void Absentees::add(Absentee absentee) {
+  sought_.push_back(std::move(absentee));
+  if (sought_.size() > wire::kAbsentMembersMax)
+    sought_.erase(std::ranges::min_element(sought_, {}, &Absentee::until));
+}
+
 void Absentees::on_outcome(const Context& context, const component::Outcome& outcome) {
-  if (outcome.appeared && context.members.contains(outcome.member)) forget(context.members.name(outcome.member));
+  const table::MemberTable& members = context.members;
+  const bool has_changed = outcome.appeared || outcome.before != outcome.after;
+  if (!outcome.accepted() || !has_changed || !members.contains(outcome.member)) return;
+  const std::string_view name = members.name(outcome.member);
+  // From now on the rules for the table apply to it.
+  if (outcome.appeared || table::is_up(outcome.verdict))
+    std::erase_if(sought_, [&](const Absentee& absentee) { return absentee.name == name; });
+  if (!outcome.appeared && outcome.after == Status::failed && component::is_ephemeral(members, outcome.member))
+    add({std::string(name), members.address(outcome.member), context.after(kEphemeralSought), true});
 }
 
 void Absentees::forget(std::string_view name) {
-  std::erase_if(sought_, [&](const Absentee& absentee) { return absentee.name == name; });
+  std::erase_if(sought_, [&](const Absentee& absentee) { return !absentee.is_ephemeral && absentee.name == name; });
 }
 
 void Absentees::expire(const Context& context) {
   std::erase_if(sought_, [&](const Absentee& absentee) {
-    return context.now.steady >= absentee.until || context.members.prunes().time_of(absentee.name);
+    return context.now.steady >= absentee.until || is_pruned(context, absentee);
   });
 }
 

@@ -122,6 +122,9 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {516045, "the last member took itself for unjoined when its ephemeral peers were forgotten"},
       {521682, "a member kept a replaced version while nobody was left to try the next one, which excluded it"},
       {514283, "the last witness shut down while an agent without a sync was still leaving"},
+      {278366, "ephemeral members stayed split after a cut, because their seed had left"},
+      {376557, "the same with identities"},
+      {513250, "an ephemeral member returned after its seed and all that it knew had left"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
