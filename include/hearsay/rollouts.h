@@ -207,12 +207,18 @@ inline constexpr std::string_view kRolloutReportPrefix = "_rollout:";
 // For drivers that save a node's state (Host does). After a restart, a node needs these members to tell whether it
 // is cut off from most of those that take part.
 struct RolloutParticipant {
-  std::string prefix;  // empty: it is a permanent member without a sync, and has left at `last_up`
+  enum class Kind : std::uint8_t {
+    counted,            // it counts towards the share of the prefix
+    left,               // it counts no more, because it has left at `last_up`
+    unheard,            // it may have no sync; this node has missed it since a restart during a rollout
+    left_without_sync,  // a permanent member that has left at `last_up`; it has no prefix
+  };
+  std::string prefix;
   std::string name;
   WallTime last_up{};
-  bool ends_list = false;      // with those before it, these are all members that count for the prefix
-  std::uint64_t left_run = 0;  // not 0: it counts no more, because it has left in this run, at `last_up`
-  bool is_unheard = false;     // it may have no sync; this node has missed it since a restart during a rollout
+  Kind kind = Kind::counted;
+  bool ends_list = false;      // counted: with those before it, these are all members that count for the prefix
+  std::uint64_t left_run = 0;  // left: the run in which it did so; never 0
   bool operator==(const RolloutParticipant&) const = default;
 };
 struct ReadRolloutParticipants {

@@ -42,7 +42,7 @@ std::vector<const Member*> likeliest_first(const std::vector<Member>& members) {
 bool is_new_participant(const StateChanged& change, const std::vector<RolloutParticipant>& saved) {
   const auto is_report = [](const std::string& key) { return key.starts_with(kRolloutReportPrefix); };
   const auto is_it = [&](const RolloutParticipant& other) {
-    return other.name == change.member && !other.prefix.empty() && other.left_run == 0 && !other.is_unheard;
+    return other.name == change.member && other.kind == RolloutParticipant::Kind::counted;
   };
   return saved.size() < kSavedParticipantsMax && std::ranges::any_of(change.keys, is_report) &&
          std::ranges::none_of(saved, is_it);

@@ -306,6 +306,14 @@ Result<void> decode_saved_tags(const boost::json::object& object, SavedState& st
   return {};
 }
 
+RolloutParticipant::Kind kind_of_participant(const boost::json::object& entry, const std::string& prefix,
+                                             std::uint64_t left_run) {
+  using Kind = RolloutParticipant::Kind;
+  if (prefix.empty()) return Kind::left_without_sync;
+  if (left_run != 0) return Kind::left;
+  return entry.contains("unheard") ? Kind::unheard : Kind::counted;
+}
+
 Result<void> decode_participants(const boost::json::object& object, SavedState& state) {
   const auto* list = object.if_contains("rollout_participants");
   if (list == nullptr) return {};
@@ -323,10 +331,10 @@ Result<void> decode_participants(const boost::json::object& object, SavedState& 
     if (!last_up) continue;
     const auto* left_run = entry.get_object().if_contains("left_run");
     boost::system::error_code error;
-    state.participants.push_back({*prefix, *name, *last_up, entry.get_object().contains("ends_list"),
-                                  left_run == nullptr ? 0 : left_run->to_number<std::uint64_t>(error),
-                                  entry.get_object().contains("unheard")});
+    const std::uint64_t run = left_run == nullptr ? 0 : left_run->to_number<std::uint64_t>(error);
     if (error) return malformed();
+    state.participants.push_back({*prefix, *name, *last_up, kind_of_participant(entry.get_object(), *prefix, run),
+                                  entry.get_object().contains("ends_list"), run});
   }
   return {};
 }
@@ -338,8 +346,8 @@ boost::json::array encode_participants(const std::vector<RolloutParticipant>& pa
                     {"name", clean_text(member.name)},
                     {"last_up_ms", member.last_up.time_since_epoch() / std::chrono::milliseconds(1)}});
     if (member.ends_list) list.back().get_object()["ends_list"] = true;
-    if (member.left_run != 0) list.back().get_object()["left_run"] = member.left_run;
-    if (member.is_unheard) list.back().get_object()["unheard"] = true;
+    if (member.kind == RolloutParticipant::Kind::left) list.back().get_object()["left_run"] = member.left_run;
+    if (member.kind == RolloutParticipant::Kind::unheard) list.back().get_object()["unheard"] = true;
   }
   return list;
 }

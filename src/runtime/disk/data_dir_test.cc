@@ -34,11 +34,13 @@ TEST(SavedState, clocks_and_tags_that_were_changed_at_run_time_are_kept) {
 
 TEST(SavedState, each_kind_of_entry_on_rollouts_is_kept) {
   SavedState state = kState;
+  using Kind = RolloutParticipant::Kind;
   const WallTime at(std::chrono::hours(500'000));
-  state.participants = {{.prefix = "web/", .name = "counts", .last_up = at, .ends_list = true},
-                        {.prefix = "web/", .name = "left", .last_up = at, .left_run = 7},
-                        {.prefix = "web/", .name = "unheard", .last_up = at, .is_unheard = true},
-                        {.prefix = "", .name = "left-without-sync", .last_up = at}};
+  state.participants = {
+      {.prefix = "web/", .name = "counts", .last_up = at, .ends_list = true},
+      {.prefix = "web/", .name = "left", .last_up = at, .kind = Kind::left, .left_run = 7},
+      {.prefix = "web/", .name = "unheard", .last_up = at, .kind = Kind::unheard},
+      {.prefix = "", .name = "left-without-sync", .last_up = at, .kind = Kind::left_without_sync}};
   EXPECT_EQ(decode_state(encode_state(state)).value(), state);
 }
 

@@ -43,14 +43,15 @@ void Departures::on_bystander_left(WallTime now, const std::string& name) {
 std::vector<RolloutParticipant> Departures::saved_bystanders(WallTime now) const {
   std::vector<RolloutParticipant> saved;
   for (const auto& [name, at] : bystanders_left_at_) {
-    if (at > now - kLeaveRemembered) saved.push_back({.prefix = "", .name = name, .last_up = at});
+    if (at > now - kLeaveRemembered) saved.push_back({"", name, at, RolloutParticipant::Kind::left_without_sync});
   }
   return saved;
 }
 
 void Departures::resume(Now now, const std::vector<RolloutParticipant>& saved) {
   for (const RolloutParticipant& left : saved) {
-    if (left.prefix.empty()) on_bystander_left(std::min(left.last_up, now.wall), left.name);
+    if (left.kind == RolloutParticipant::Kind::left_without_sync)
+      on_bystander_left(std::min(left.last_up, now.wall), left.name);
   }
   const auto time_of = [&](const RolloutParticipant& left) {
     return now.steady - std::chrono::duration_cast<Duration>(now.wall - left.last_up);
@@ -91,7 +92,7 @@ wire::RolloutDepartures Departures::latest(Time now) const {
 
 void Departures::on_hand_over(const Context& context, const wire::RolloutHandOver& message) {
   std::map<std::string, WallTime, std::less<>> last_up;
-  for (const RolloutParticipant& former : former_->counted(context.now.wall))
+  for (const RolloutParticipant& former : former_->counted_and_unheard(context.now.wall))
     last_up[former.name] = std::max(last_up[former.name], former.last_up);
   for (const auto& [name, seconds] : message.departures.members) {
     const Duration ago = std::chrono::seconds(seconds);
@@ -113,7 +114,8 @@ void Departures::ask_next(Context& context, const std::vector<MemberId>& witness
   // This node may have saved such a leave itself.
   for (const RolloutParticipant& member : missed) {
     const auto left = bystanders_left_at_.find(member.name);
-    if (member.is_unheard && left != bystanders_left_at_.end() && left->second >= member.last_up)
+    if (member.kind == RolloutParticipant::Kind::unheard && left != bystanders_left_at_.end() &&
+        left->second >= member.last_up)
       former_->forget(member.name);
   }
   const auto next = std::ranges::min_element(
@@ -125,7 +127,7 @@ void Departures::ask_next(Context& context, const std::vector<MemberId>& witness
   wire::RolloutDepartures request;
   for (const RolloutParticipant& former : missed) {
     if (request.members.size() == wire::RolloutDepartures::kMembersMax) break;
-    const auto within = former.is_unheard
+    const auto within = former.kind == RolloutParticipant::Kind::unheard
                             ? std::chrono::ceil<std::chrono::seconds>(context.now.wall - former.last_up)
                             : leave_age_max(former.last_up, context.now.wall);
     request.members.push_back({former.name, static_cast<std::uint32_t>(std::max<std::int64_t>(within.count(), 0))});

@@ -31,7 +31,8 @@ TEST_F(DeparturesTest, a_leave_says_nothing_about_a_later_machine_with_the_same_
 
 TEST_F(DeparturesTest, a_leave_is_still_confirmed_after_a_restart_of_its_witness) {
   const Now now = context().now;
-  const std::vector<RolloutParticipant> saved{{"web/", "w1", now.wall - std::chrono::seconds(100), false, 7}};
+  const std::vector<RolloutParticipant> saved{
+      {"web/", "w1", now.wall - std::chrono::seconds(100), RolloutParticipant::Kind::left, false, 7}};
   former.resume(saved, now.wall);
   departures.resume(now, saved);
   EXPECT_EQ(confirmed("w1", 100), 1u);

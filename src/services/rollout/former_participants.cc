@@ -12,26 +12,29 @@ constexpr std::size_t kLeavesKept = 256;
 }  // namespace
 
 void FormerParticipants::resume(const std::vector<RolloutParticipant>& saved, WallTime now) {
+  using Kind = RolloutParticipant::Kind;
   for (const RolloutParticipant& former : saved) {
-    if (former.prefix.empty()) continue;  // see Departures::resume
-    if (former.left_run != 0) {
-      ends_.resume(former, now);
-      continue;
-    }
     // The clock may have been set back.
     const WallTime last_up = std::min<WallTime>(former.last_up, now + LastUpStep(1));
-    if (former.is_unheard) {
-      unheard_of(former.prefix)[former.name] = last_up;
-      continue;
+    switch (former.kind) {
+      case Kind::counted:
+        of(former.prefix)[former.name] = last_up;
+        resumed_.insert(former.prefix);
+        if (former.ends_list) whole_.insert(former.prefix);
+        break;
+      case Kind::left:
+        ends_.resume(former, now);
+        break;
+      case Kind::unheard:
+        unheard_of(former.prefix)[former.name] = last_up;
+        break;
+      case Kind::left_without_sync:  // see Departures::resume
+        break;
     }
-    of(former.prefix)[former.name] = last_up;
-    resumed_.insert(former.prefix);
-    if (former.ends_list) whole_.insert(former.prefix);
   }
   // After a long time without power, those may be up, and have only expired because this node was down.
   for (const RolloutParticipant& former : saved) {
-    if (former.left_run == 0 && !former.is_unheard && former.last_up <= now - kAbsenceCounted)
-      whole_.erase(former.prefix);
+    if (former.kind == Kind::counted && former.last_up <= now - kAbsenceCounted) whole_.erase(former.prefix);
   }
 }
 
@@ -65,10 +68,15 @@ std::vector<RolloutParticipant> FormerParticipants::counted(WallTime now) const 
       if (last_up > now - kAbsenceCounted) recent.push_back({prefix, name, last_up});
     }
   }
+  return recent;
+}
+
+std::vector<RolloutParticipant> FormerParticipants::counted_and_unheard(WallTime now) const {
+  std::vector<RolloutParticipant> recent = counted(now);
   for (const auto& [prefix, members] : unheard_) {
     for (const auto& [name, last_up] : members) {
       if (last_up > now - kLeaveRemembered)
-        recent.push_back({.prefix = prefix, .name = name, .last_up = last_up, .is_unheard = true});
+        recent.push_back({prefix, name, last_up, RolloutParticipant::Kind::unheard});
     }
   }
   return recent;

@@ -41,8 +41,9 @@ class FormerParticipants {
   const KnownEnds& ends() const { return ends_; }
   // Forgets those that have been absent for too long to count.
   void expire(WallTime now);
-  // Without those, too, but with the unheard ones.
+  // Both leave those out, too.
   std::vector<RolloutParticipant> counted(WallTime now) const;
+  std::vector<RolloutParticipant> counted_and_unheard(WallTime now) const;
 
  private:
   std::map<std::string, LastUp> by_prefix_;

@@ -26,8 +26,8 @@ TEST(FormerParticipants, a_member_that_has_gone_is_forgotten_for_all_prefixes) {
 TEST(FormerParticipants, a_list_that_was_cut_or_has_expired_is_not_whole) {
   FormerParticipants former;
   former.resume({{"cut/", "w1", kRestartedAt},
-                 {"old/", "w1", kRestartedAt - std::chrono::hours(2), true},
-                 {"web/", "w1", kRestartedAt, true}},
+                 {"old/", "w1", kRestartedAt - std::chrono::hours(2), RolloutParticipant::Kind::counted, true},
+                 {"web/", "w1", kRestartedAt, RolloutParticipant::Kind::counted, true}},
                 kRestartedAt);
   EXPECT_FALSE(former.was_whole("cut/"));
   EXPECT_FALSE(former.was_whole("old/"));

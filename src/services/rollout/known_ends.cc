@@ -93,7 +93,8 @@ std::vector<RolloutParticipant> KnownEnds::saved_leaves(WallTime now) const {
   std::vector<RolloutParticipant> leaves;
   for (const auto& [prefix, entries] : by_prefix_) {
     for (const std::string& name : names_to_save(entries, now))
-      leaves.push_back({prefix, name, entries.at(name).at, false, entries.at(name).end.run});
+      leaves.push_back(
+          {prefix, name, entries.at(name).at, RolloutParticipant::Kind::left, false, entries.at(name).end.run});
   }
   return leaves;
 }

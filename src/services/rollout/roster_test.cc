@@ -419,7 +419,7 @@ TEST_F(RolloutRoster, members_that_a_whole_saved_list_lacks_are_not_missed) {
   table->arrival().missed = 3;
   add(2);
   for (const bool is_whole : {false, true}) {
-    former.resume({{"web/", "n2", now().wall, is_whole}}, now().wall);
+    former.resume({{"web/", "n2", now().wall, RolloutParticipant::Kind::counted, is_whole}}, now().wall);
     roster.refresh(context(), facts);
     EXPECT_EQ(facts.knows_fleet, is_whole);
   }

@@ -47,10 +47,11 @@ void append_to_saved_list(const Facts& facts, Duration age, WallTime now, std::v
 void append_unheard_peers(const Facts& facts, std::vector<RolloutParticipant>& saved) {
   std::map<std::string, WallTime> unsaved = facts.unheard_peers;
   for (const RolloutParticipant& member : saved) {
-    if (member.is_unheard && member.prefix == facts.prefix) unsaved.erase(member.name);
+    if (member.kind == RolloutParticipant::Kind::unheard && member.prefix == facts.prefix)
+      unsaved.erase(member.name);
   }
   for (const auto& [name, last_up] : unsaved)
-    saved.push_back({.prefix = facts.prefix, .name = name, .last_up = last_up, .is_unheard = true});
+    saved.push_back({facts.prefix, name, last_up, RolloutParticipant::Kind::unheard});
 }
 
 }  // namespace hearsay::services::rollout

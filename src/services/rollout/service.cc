@@ -154,7 +154,7 @@ void Rollouts::on_command(Context& context, CommandId id, const ResumeRolloutPar
 }
 
 std::vector<RolloutParticipant> Rollouts::read(const ReadRolloutParticipants& question, Time now) const {
-  std::vector<RolloutParticipant> all = former_.counted(question.now);
+  std::vector<RolloutParticipant> all = former_.counted_and_unheard(question.now);
   for (const auto& [key, tracker] : trackers_)
     append_to_saved_list(tracker.facts(), now - tracker.refreshed_at(), question.now, all);
   for (const auto& [key, tracker] : trackers_) append_unheard_peers(tracker.facts(), all);
@@ -248,7 +248,6 @@ bool Rollouts::is_permanent_bystander(const Context& context, MemberId id) const
 // Those for which a leave would end a wait.
 std::vector<RolloutParticipant> Rollouts::missed_members(const Context& context) const {
   std::vector<RolloutParticipant> missed = former_.counted(context.now.wall);
-  std::erase_if(missed, [](const RolloutParticipant& member) { return member.is_unheard; });
   for (const auto& [key, tracker] : trackers_) {
     const Facts& facts = tracker.facts();
     // After a leave from before the write, it may have joined again, and have tried the version on new machines.
@@ -258,7 +257,7 @@ std::vector<RolloutParticipant> Rollouts::missed_members(const Context& context)
     names.insert(bystanders.begin(), bystanders.end());
     for (const std::string& name : names) {
       if (!facts.former.contains(name))
-        missed.push_back({.prefix = facts.prefix, .name = name, .last_up = written, .is_unheard = true});
+        missed.push_back({facts.prefix, name, written, RolloutParticipant::Kind::unheard});
     }
   }
   return missed;
