@@ -32,11 +32,12 @@ void Former::add_row(Context& context, const FormerMember& former, table::Claim:
 
 void Former::start(const Context& context) {
   started_ = context.now;
+  context.members.arrival().started = started_.wall;
   stop_missing(context, [&](const FormerMember& former) {
     return former.name == context.config.name || down_for(context, former) >= context.config.serf.forget_after;
   });
   for (const FormerMember& former : missed_) {
-    if (!former.down_since) context.members.arrival().saved_peers[former.name] = started_.wall;
+    if (!former.down_since) context.members.arrival().saved_peers.insert(former.name);
   }
   if (missed_.empty()) return;
   alone_ = context.after(kFindWithin);

@@ -12,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -38,8 +39,9 @@ struct Arrival {
   Time joined_at = kNever;    // when a peer first answered its join
   bool is_with_seed = false;  // a seed has turned out to be this node itself, or a member that has joined it
   std::size_t missed = 0;     // members from before its restart that are not in the table yet (join/former)
-  // The members that were up when its last run ended, even if it misses them no more, with the time of its start.
-  std::map<std::string, WallTime> saved_peers;
+  // The members that were up when its last run ended, even if it misses them no more.
+  std::set<std::string> saved_peers;
+  WallTime started{};
   // The last node that has probed this one by name or sent it heartbeats, but was not in the table.
   std::string unknown_prober;
   Time probed_at{};

@@ -25,9 +25,10 @@ void find_unheard_peers(const component::Context& context, FormerParticipants& f
   };
   std::erase_if(from_earlier_runs, [&](const auto& entry) { return is_settled(entry.first); });
   facts.unheard_peers = from_earlier_runs;
-  for (const auto& [name, last_up] : members.arrival().saved_peers) {
+  const WallTime started = std::chrono::ceil<LastUpStep>(members.arrival().started);
+  for (const std::string& name : members.arrival().saved_peers) {
     if (facts.unheard_peers.size() >= kUnheardPeersMax) break;
-    if (!is_settled(name)) facts.unheard_peers.emplace(name, std::chrono::ceil<LastUpStep>(last_up));
+    if (!is_settled(name)) facts.unheard_peers.emplace(name, started);
   }
   if (members.arrival().missed > 0) return;  // they may still turn up
   for (const auto& [name, last_up] : facts.unheard_peers) {
