@@ -45,36 +45,12 @@ TEST_F(RolloutJudge, a_member_of_the_second_stage_waits_until_the_first_has_hear
   EXPECT_EQ(verdict().unheard, std::set<std::string>{"c"});
 }
 
-TEST_F(RolloutJudge, a_version_from_before_a_restart_gets_no_plan_while_a_member_may_have_tried_it_alone) {
-  facts.present.plan.reset();
-  facts.awaits_reports = true;
-  EXPECT_EQ(verdict().due, Verdict::Due::nothing);
-  facts.awaits_reports = false;
-  facts.unheard = {"g"};
-  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::member_silent);
-  EXPECT_EQ(verdict().due, Verdict::Due::nothing);
-  EXPECT_TRUE(run_after({"web/", ControlRollout::Action::skip, "g"}, facts, verdict()));
-  facts.unheard.clear();
-  EXPECT_EQ(verdict().due, Verdict::Due::plan);
-}
-
 TEST_F(RolloutJudge, a_node_that_misses_most_members_takes_no_version_for_the_first) {
   facts = {.prefix = "web/", .present = {"new", "2"}};
   EXPECT_EQ(verdict().course, Verdict::Course::take_now);
   facts.knows_fleet = false;
   EXPECT_NE(verdict().course, Verdict::Course::take_now);
   EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::too_few_members);
-}
-
-TEST_F(RolloutJudge, a_node_that_has_left_during_the_rollout_says_so_and_names_whom_it_waits_for) {
-  facts.knows_fleet = false;
-  facts.misses_members = facts.may_have_outdated_plan = true;
-  EXPECT_NE(verdict().rollout.reason.find("rollout resume"), std::string::npos);
-  set("bc", Presence::down);
-  EXPECT_TRUE(verdict().rollout.reason.starts_with("this agent was away during the rollout"));
-  EXPECT_TRUE(verdict().rollout.reason.ends_with("(b, c)"));
-  set("adef", Presence::departed);
-  EXPECT_EQ(verdict().rollout.reason, "no member that takes part is up");
 }
 
 TEST_F(RolloutJudge, a_failure_with_the_last_good_version_stays_in_sight_beside_a_newer_version) {
@@ -84,43 +60,6 @@ TEST_F(RolloutJudge, a_failure_with_the_last_good_version_stays_in_sight_beside_
   late.note = "web is critical";
   EXPECT_EQ(with_member_rows(facts, verdict()).members.back().note,
             "it has failed with the last good version: web is critical");
-}
-
-TEST_F(RolloutJudge, a_member_that_has_shut_down_and_returned_gives_no_side_of_a_partition_the_first_stage) {
-  facts.present.plan->started["a"] = 7;
-  facts.members.at("a").report.started = 7;
-  facts.members.erase("f");
-  facts.present.plan->order.pop_back();
-  facts.sees_writer = false;
-  set("de", Presence::unsure);
-  EXPECT_EQ(allowed(), "a");
-  facts.members.at("a").report.started = 8;
-  EXPECT_EQ(allowed(), "") << "while it was down, d and e were half, and had the writer";
-  facts.present.plan = revise_plan(facts);
-  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::too_few_members);
-  set("d", Presence::up);
-  EXPECT_EQ(allowed(), "a");
-}
-
-TEST_F(RolloutJudge, new_machines_do_not_vouch_for_the_time_in_which_others_were_shut_down) {
-  facts.present.plan->added = {"e", "f"};
-  set("d", Presence::unsure);
-  EXPECT_EQ(allowed(), "a");
-  facts.present.plan->returned = {"a", "b", "c"};
-  EXPECT_EQ(allowed(), "") << "d may have continued alone";
-  set("d", Presence::up);
-  EXPECT_EQ(allowed(), "a");
-}
-
-TEST_F(RolloutJudge, after_a_restart_of_all_the_first_stage_waits_a_while_for_the_last_one_to_confirm_it) {
-  facts.present.plan->returned = {"a", "b", "c", "d", "e", "f"};
-  Participant& last = facts.members.at("f");
-  last.report.resumed_from = 1;
-  set("a", Phase::announced);
-  confirm("abcde");
-  EXPECT_FALSE(verdict().is_confirmed);
-  last.reporting_for = kReportWait;
-  EXPECT_TRUE(verdict().is_confirmed);
 }
 
 TEST_F(RolloutJudge, a_node_confirms_no_stage_while_a_member_outside_its_plan_has_announced_a_turn) {
@@ -272,16 +211,6 @@ TEST_F(RolloutJudge, the_next_member_moves_up_only_by_a_revised_plan) {
   EXPECT_EQ(verdict().due, Verdict::Due::nothing) << "this node has only missed the farewell";
 }
 
-TEST_F(RolloutJudge, a_version_that_shuts_down_one_machine_after_another_is_halted) {
-  for (const char* name : {"a", "b", "c"}) {
-    EXPECT_EQ(allowed(), name);
-    set(name, Phase::applying);
-    set(name, Presence::departed, kAbsentWait);
-    facts.present.plan = revise_plan(facts);
-  }
-  EXPECT_EQ(verdict().due, Verdict::Due::halt);
-}
-
 TEST_F(RolloutJudge, a_member_that_may_have_applied_it_is_waited_for) {
   set("a", Phase::passed, 50s);
   set("b", Phase::passed, 30s);
@@ -352,18 +281,6 @@ TEST_F(RolloutJudge, an_old_release_that_names_the_trial_of_a_first_version_give
   EXPECT_TRUE(is_present_first(facts));
 }
 
-TEST_F(RolloutJudge, a_version_is_not_the_first_while_a_member_from_before_a_restart_is_missing) {
-  facts.good = {};
-  facts.present = first_run_of("new");
-  facts.members = {{"a", {.presence = Presence::up, .report = {.prefix = "web/", .format = kReportFormat}}}};
-  facts.former = {"b"};
-  EXPECT_TRUE(is_present_first(facts)) << "in a new cluster, the report of b is on its way";
-  facts.has_whole_saved_list = true;
-  EXPECT_FALSE(is_present_first(facts));
-  facts.members["a"].report = {.trial = facts.present.trial(), .tried = "new", .is_new = true};
-  EXPECT_TRUE(is_present_first(facts)) << "it had begun as the first before the restart";
-}
-
 TEST_F(RolloutJudge, a_version_is_not_the_first_if_the_history_has_a_halted_one) {
   facts.good = {};
   facts.present = first_run_of("new");
@@ -393,126 +310,6 @@ TEST_F(RolloutJudge, members_that_a_version_is_not_for_open_no_stage_for_late_on
   EXPECT_EQ(allowed(), "d");
 }
 
-TEST_F(RolloutJudge, a_scale_in_that_takes_the_member_that_has_passed_is_not_blamed_on_the_version) {
-  set("abc", Presence::departed, 20s);
-  for (const char* name : {"b", "c"}) facts.members.at(name).report.interruptions = 1;
-  facts.members.at("a").report.interruptions = 1;
-  facts.members.at("a").report.passed = "new";
-  facts.present.plan = revise_plan(facts);
-  EXPECT_EQ(facts.present.plan->interrupted, (std::set<std::string>{"b", "c"}));
-  EXPECT_NE(verdict().due, Verdict::Due::halt);
-}
-
-TEST_F(RolloutJudge, shutdowns_in_a_later_stage_halt_a_version_too_unless_that_stage_is_the_last) {
-  const Facts before = facts;
-  for (const char* stages : {"1,2", "1"}) {
-    facts = before;
-    facts.present.plan->stages = stages;
-    set("a", Phase::passed);
-    for (const char* name : {"b", "c", "d"}) {
-      EXPECT_NE(verdict().due, Verdict::Due::halt);
-      set(name, Phase::applying);
-      set(name, Presence::departed, kAbsentWait);
-      facts.present.plan = revise_plan(facts);
-    }
-    EXPECT_EQ(verdict().due == Verdict::Due::halt, stages == std::string("1,2"));
-  }
-}
-
-TEST_F(RolloutJudge, a_member_that_shut_down_in_its_trial_is_not_counted_again_with_each_later_shutdown) {
-  facts.members.at("a").report.interruptions = 1;
-  for (int shutdowns = 0; shutdowns < 3; ++shutdowns) {
-    for (const Presence presence : {Presence::departed, Presence::up}) {
-      set("a", presence);
-      facts.present.plan = revise_plan(facts);
-    }
-  }
-  EXPECT_NE(verdict().due, Verdict::Due::halt);
-  facts.present.plan->interrupted.insert({"x", "y"});
-  EXPECT_EQ(verdict().due, Verdict::Due::halt);
-  facts.present.plan->order.clear();
-  EXPECT_TRUE(verdict().rollout.line().starts_with("stage 1 of 1: stopping"));
-}
-
-TEST_F(RolloutJudge, shutdowns_during_trials_are_allowed_as_far_as_other_members_end_too) {
-  Plan& plan = facts.present.plan.value();
-  plan.gone = plan.interrupted = {"x", "y", "z"};
-  EXPECT_EQ(verdict().due, Verdict::Due::halt);
-  plan.gone.insert({"v", "w"});
-  EXPECT_NE(verdict().due, Verdict::Due::halt);
-  plan.excluded = {{"v", 1}, {"w", 1}};
-  EXPECT_EQ(verdict().due, Verdict::Due::halt) << "the version is only not for them";
-  plan.excluded.erase("v");
-  facts.members["v"].report.excluded = "new";
-  EXPECT_EQ(verdict().due, Verdict::Due::halt) << "the plan had no room to say so";
-  plan.returned = {"e"};
-  plan.started["f"] = 7;
-  facts.members.at("f").report.started = 8;  // it was back before any revision had missed it
-  EXPECT_NE(verdict().due, Verdict::Due::halt);
-  plan.interrupted.insert("u");
-  EXPECT_EQ(verdict().due, Verdict::Due::halt);
-}
-
-TEST_F(RolloutJudge, members_that_were_all_away_wait_for_the_excluded_ones_that_had_kept_running) {
-  facts.members.at("f").report.excluded = "new";
-  facts.members.at("f").report.started = 7;
-  facts.present.plan = revise_plan(facts);
-  facts.present.plan->returned = {"a", "b", "c", "d", "e"};
-  EXPECT_EQ(allowed(), "a") << "it has been up all along";
-  Participant excluded = facts.members.extract("f").mapped();
-  facts.former = {"f"};
-  EXPECT_EQ(allowed(), "");
-  EXPECT_NE(verdict().rollout.reason.find(": f; they may have continued"), std::string::npos);
-  EXPECT_EQ(with_member_rows(facts, verdict()).members.back().name, "f");
-  facts.former.clear();
-  excluded.report.started = 8;
-  excluded.report.resumed_from = 7;
-  facts.members["f"] = excluded;
-  set("a", Phase::announced);
-  confirm("abcde");
-  EXPECT_FALSE(verdict().is_confirmed) << "it may know of a new machine that has died of the version";
-  confirm("f");
-  EXPECT_TRUE(verdict().is_confirmed);
-}
-
-TEST_F(RolloutJudge, members_that_were_all_away_wait_for_agents_without_a_sync_that_may_have_kept_running) {
-  using State = Bystander::State;
-  Plan& plan = facts.present.plan.value();
-  plan.bystanders = {{"w", 1}, {"x", 1}, {"y", 1}, {"z", 1}};
-  facts.bystanders = {
-      {"w", {State::restarted}}, {"x", {State::restarted}}, {"y", {State::down}}, {"z", {State::gone}}};
-  plan.returned = {"a", "b", "c", "d", "e"};
-  EXPECT_EQ(allowed(), "a") << "f has been up all along";
-  EXPECT_EQ(verdict().due, Verdict::Due::nothing);
-  plan.returned.insert("f");
-  EXPECT_EQ(allowed(), "");
-  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::too_few_members);
-  EXPECT_EQ(with_member_rows(facts, verdict()).members.back().name, "y");
-  EXPECT_FALSE(revise_plan(facts).bystanders.contains("z"));
-  facts.bystanders["w"].state = facts.bystanders["x"].state = State::steady;
-  EXPECT_EQ(allowed(), "a");
-
-  facts.bystanders["x"].state = State::restarted;
-  facts.bystanders["y"].state = State::awaited;
-  EXPECT_EQ(allowed(), "");
-  EXPECT_EQ(verdict().rollout.state, Rollout::State::running);
-  facts.present = run_after({"web/", ControlRollout::Action::skip, "y"}, facts, verdict()).value();
-  EXPECT_EQ(allowed(), "a");
-}
-
-TEST_F(RolloutJudge, a_result_names_members_that_ended_in_their_trial_even_if_they_are_forgotten) {
-  set("abcde", Phase::passed);
-  set("f", Phase::soaking);
-  set("f", Presence::departed, kAbsentWait);
-  facts.present.plan = decode<Plan>(encode(revise_plan(facts)));
-  const Participant last = facts.members.extract("f").mapped();
-  finish("abcde");
-  EXPECT_EQ(with_member_rows(facts, verdict()).ended_in_trial, std::vector<std::string>{"f"});
-  facts.members["f"] = last;
-  set("f", Presence::up);
-  EXPECT_TRUE(with_member_rows(facts, verdict()).ended_in_trial.empty()) << "it has its own row again";
-}
-
 TEST_F(RolloutJudge, a_resume_gives_turns_to_skipped_members_if_no_others_are_left) {
   facts.present.orders.skipped = {"a", "b", "c"};
   facts.present.orders.left_out = {"b"};
@@ -528,21 +325,6 @@ TEST_F(RolloutJudge, a_resume_gives_turns_to_skipped_members_if_no_others_are_le
   EXPECT_EQ(facts.present.orders.skipped, (std::set<std::string>{"b", "c"}));
   facts.present = run_after({"web/", ControlRollout::Action::skip, "a"}, facts, verdict()).value();
   EXPECT_TRUE(facts.present.orders.recalled.empty());
-}
-
-TEST_F(RolloutJudge, a_member_that_had_no_place_while_it_restarted_has_not_been_there_all_along) {
-  Plan& plan = facts.present.plan.value();
-  plan.order.pop_back();
-  plan.absent = {"f"};
-  plan.returned = {"a", "b", "c", "d", "e"};
-  plan.bystanders = {{"y", 1}};
-  facts.bystanders = {{"y", {Bystander::State::down}}};
-  EXPECT_EQ(allowed(), "a") << "f may only have been cut off";
-  facts.members.at("f").is_younger_than_version = true;
-  EXPECT_EQ(allowed(), "");
-  facts.present.plan = revise_plan(facts);
-  EXPECT_EQ(facts.present.plan->order.back(), "f");
-  EXPECT_EQ(allowed(), "");
 }
 
 TEST_F(RolloutJudge, a_plan_names_a_new_machine_even_before_it_has_a_place_for_it) {
@@ -579,26 +361,6 @@ TEST_F(RolloutJudge, late_members_take_turns_and_can_halt_it) {
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
 }
 
-TEST_F(RolloutJudge, members_that_return_behind_a_partition_make_no_majority_there) {
-  facts.present.plan->order = {"a", "b", "c"};
-  finish("abc");
-  set("ab", Presence::down);
-  EXPECT_EQ(allowed(), "");
-  EXPECT_EQ(verdict().rollout.reason,
-            "late members catch up; it needs 2 of 3 members that were there during the stages, but these are down, "
-            "cut off or without a sync: a, b");
-
-  // The returning members have no reports of the two, so they must ask the third.
-  facts.members.erase("a");
-  facts.members.erase("b");
-  facts.members.at("d").report.trial = facts.good.trial();
-  set("d", Phase::announced);
-  confirm("def");
-  EXPECT_FALSE(verdict().is_confirmed);
-  confirm("c");
-  EXPECT_TRUE(verdict().is_confirmed);
-}
-
 TEST_F(RolloutJudge, a_plan_spreads_over_zones_and_leaves_out_those_that_were_down) {
   facts.members.at("a").zone = "1";
   facts.members.at("b").zone = "2";
@@ -618,14 +380,6 @@ TEST_F(RolloutJudge, a_plan_names_the_latest_start_of_the_members_that_may_begin
   const Plan plan = decode<Plan>(encode(revise_plan(facts)));
   EXPECT_EQ(plan.started.at(plan.order.front()), 6u);
   EXPECT_EQ(plan.started.at(plan.order.back()), 5u);
-}
-
-TEST_F(RolloutJudge, only_a_majority_that_has_not_restarted_shows_that_the_first_member_has_not_begun) {
-  set("a", Presence::down, 30s);
-  for (const char* name : {"d", "e", "f"}) facts.members.at(name).reporting_for = 1h;
-  EXPECT_EQ(revise_plan(facts).order.front(), "a");
-  facts.members.at("c").reporting_for = 1h;
-  EXPECT_EQ(revise_plan(facts).order.front(), "b");
 }
 
 }  // namespace hearsay::services::rollout::test

@@ -1,0 +1,92 @@
+// Which shutdowns during trials are a scale-in, and which are blamed on the version.
+#include "services/rollout/fleet_test.h"
+#include "services/rollout/plan.h"
+
+namespace hearsay::services::rollout::test {
+
+using RolloutWithShutdowns = RolloutFleet;
+
+TEST_F(RolloutWithShutdowns, a_version_that_shuts_down_one_machine_after_another_is_halted) {
+  for (const char* name : {"a", "b", "c"}) {
+    EXPECT_EQ(allowed(), name);
+    set(name, Phase::applying);
+    set(name, Presence::departed, kAbsentWait);
+    facts.present.plan = revise_plan(facts);
+  }
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(RolloutWithShutdowns, a_scale_in_that_takes_the_member_that_has_passed_is_not_blamed_on_the_version) {
+  set("abc", Presence::departed, 20s);
+  for (const char* name : {"b", "c"}) facts.members.at(name).report.interruptions = 1;
+  facts.members.at("a").report.interruptions = 1;
+  facts.members.at("a").report.passed = "new";
+  facts.present.plan = revise_plan(facts);
+  EXPECT_EQ(facts.present.plan->interrupted, (std::set<std::string>{"b", "c"}));
+  EXPECT_NE(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(RolloutWithShutdowns, shutdowns_in_a_later_stage_halt_a_version_too_unless_that_stage_is_the_last) {
+  const Facts before = facts;
+  for (const char* stages : {"1,2", "1"}) {
+    facts = before;
+    facts.present.plan->stages = stages;
+    set("a", Phase::passed);
+    for (const char* name : {"b", "c", "d"}) {
+      EXPECT_NE(verdict().due, Verdict::Due::halt);
+      set(name, Phase::applying);
+      set(name, Presence::departed, kAbsentWait);
+      facts.present.plan = revise_plan(facts);
+    }
+    EXPECT_EQ(verdict().due == Verdict::Due::halt, stages == std::string("1,2"));
+  }
+}
+
+TEST_F(RolloutWithShutdowns, a_member_that_shut_down_in_its_trial_is_not_counted_again_with_each_later_shutdown) {
+  facts.members.at("a").report.interruptions = 1;
+  for (int shutdowns = 0; shutdowns < 3; ++shutdowns) {
+    for (const Presence presence : {Presence::departed, Presence::up}) {
+      set("a", presence);
+      facts.present.plan = revise_plan(facts);
+    }
+  }
+  EXPECT_NE(verdict().due, Verdict::Due::halt);
+  facts.present.plan->interrupted.insert({"x", "y"});
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+  facts.present.plan->order.clear();
+  EXPECT_TRUE(verdict().rollout.line().starts_with("stage 1 of 1: stopping"));
+}
+
+TEST_F(RolloutWithShutdowns, shutdowns_during_trials_are_allowed_as_far_as_other_members_end_too) {
+  Plan& plan = facts.present.plan.value();
+  plan.gone = plan.interrupted = {"x", "y", "z"};
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+  plan.gone.insert({"v", "w"});
+  EXPECT_NE(verdict().due, Verdict::Due::halt);
+  plan.excluded = {{"v", 1}, {"w", 1}};
+  EXPECT_EQ(verdict().due, Verdict::Due::halt) << "the version is only not for them";
+  plan.excluded.erase("v");
+  facts.members["v"].report.excluded = "new";
+  EXPECT_EQ(verdict().due, Verdict::Due::halt) << "the plan had no room to say so";
+  plan.returned = {"e"};
+  plan.started["f"] = 7;
+  facts.members.at("f").report.started = 8;  // it was back before any revision had missed it
+  EXPECT_NE(verdict().due, Verdict::Due::halt);
+  plan.interrupted.insert("u");
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(RolloutWithShutdowns, a_result_names_members_that_ended_in_their_trial_even_if_they_are_forgotten) {
+  set("abcde", Phase::passed);
+  set("f", Phase::soaking);
+  set("f", Presence::departed, kAbsentWait);
+  facts.present.plan = decode<Plan>(encode(revise_plan(facts)));
+  const Participant last = facts.members.extract("f").mapped();
+  finish("abcde");
+  EXPECT_EQ(with_member_rows(facts, verdict()).ended_in_trial, std::vector<std::string>{"f"});
+  facts.members["f"] = last;
+  set("f", Presence::up);
+  EXPECT_TRUE(with_member_rows(facts, verdict()).ended_in_trial.empty()) << "it has its own row again";
+}
+
+}  // namespace hearsay::services::rollout::test
