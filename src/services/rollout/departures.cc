@@ -24,6 +24,18 @@ std::chrono::seconds leave_age_max(WallTime last_up, WallTime now) {
   return std::chrono::ceil<std::chrono::seconds>(now - last_up + LastUpStep(1) + kLeaveUnnoticed);
 }
 
+wire::RolloutDepartures request_for(const std::vector<RolloutParticipant>& missed, WallTime now) {
+  wire::RolloutDepartures request;
+  for (const RolloutParticipant& former : missed) {
+    if (request.members.size() == wire::RolloutDepartures::kMembersMax) break;
+    const auto within = former.kind == RolloutParticipant::Kind::unheard
+                            ? std::chrono::ceil<std::chrono::seconds>(now - former.last_up)
+                            : leave_age_max(former.last_up, now);
+    request.members.push_back({former.name, static_cast<std::uint32_t>(std::max<std::int64_t>(within.count(), 0))});
+  }
+  return request;
+}
+
 }  // namespace
 
 void Departures::on_left(Time now, const std::string& name) {
@@ -68,14 +80,18 @@ void Departures::on_back(std::string_view name) {
   if (const auto found = left_at_.find(name); found != left_at_.end()) left_at_.erase(found);
 }
 
-void Departures::on_request(Context& context, StreamId stream, const wire::RolloutDepartures& request) const {
+wire::RolloutDepartures Departures::answer_to(const wire::RolloutDepartures& request, Time now) const {
   wire::RolloutDepartures answer;
   for (const auto& member : request.members) {
     const auto left = left_at_.find(member.name);
-    if (left != left_at_.end() && context.now.steady - left->second <= std::chrono::seconds(member.within_seconds))
+    if (left != left_at_.end() && now - left->second <= std::chrono::seconds(member.within_seconds))
       answer.members.push_back(member);
   }
-  send_answer(context, stream, wire::encoded(answer));
+  return answer;
+}
+
+void Departures::on_request(Context& context, StreamId stream, const wire::RolloutDepartures& request) const {
+  send_answer(context, stream, wire::encoded(answer_to(request, context.now.steady)));
 }
 
 wire::RolloutDepartures Departures::latest(Time now) const {
@@ -111,27 +127,14 @@ void Departures::ask_next(Context& context, const std::vector<MemberId>& witness
                           const std::vector<RolloutParticipant>& missed) {
   if (due_ != kNever && context.now.steady < due_) return;
   due_ = context.after(kAskingStep);
-  // This node may have saved such a leave itself.
-  for (const RolloutParticipant& member : missed) {
-    const auto left = bystanders_left_at_.find(member.name);
-    if (member.kind == RolloutParticipant::Kind::unheard && left != bystanders_left_at_.end() &&
-        left->second >= member.last_up)
-      former_->forget(member.name);
-  }
+  const wire::RolloutDepartures request = request_for(missed, context.now.wall);
+  // This node may have saved such a leave itself, and have got the name from the list of a member that missed it.
+  on_answer(answer_to(request, context.now.steady));
   const auto next = std::ranges::min_element(
       witnesses, {}, [this](MemberId id) { return asked_at_.contains(id) ? asked_at_.at(id) : Time::min(); });
   if (next == witnesses.end()) return;
   if (asked_at_.contains(*next) && context.now.steady - asked_at_.at(*next) < kAskedAgainAfter) return;
   asked_at_[*next] = context.now.steady;
-
-  wire::RolloutDepartures request;
-  for (const RolloutParticipant& former : missed) {
-    if (request.members.size() == wire::RolloutDepartures::kMembersMax) break;
-    const auto within = former.kind == RolloutParticipant::Kind::unheard
-                            ? std::chrono::ceil<std::chrono::seconds>(context.now.wall - former.last_up)
-                            : leave_age_max(former.last_up, context.now.wall);
-    request.members.push_back({former.name, static_cast<std::uint32_t>(std::max<std::int64_t>(within.count(), 0))});
-  }
   send_request(context, *next, wire::encoded(request));
 }
 

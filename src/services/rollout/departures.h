@@ -37,6 +37,8 @@ class Departures {
   Time next_deadline() const { return due_; }
 
  private:
+  wire::RolloutDepartures answer_to(const wire::RolloutDepartures& request, Time now) const;
+
   FormerParticipants* former_;
   std::map<std::string, Time, std::less<>> left_at_;
   std::map<std::string, WallTime> bystanders_left_at_;

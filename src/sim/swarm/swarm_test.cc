@@ -125,6 +125,7 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {278366, "ephemeral members stayed split after a cut, because their seed had left"},
       {376557, "the same with identities"},
       {513250, "an ephemeral member returned after its seed and all that it knew had left"},
+      {559339, "a member told the others of a leave, but waited for that member itself"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
