@@ -21,6 +21,7 @@ void RolloutPromises::note_soaked_machines() {
     // A machine's clock may run fast by a tenth.
     if (agents_.cluster().elapsed() - machine.since < kRolloutSoak * 9 / 10) continue;
     History& history = histories_[machine.version];
+    if (machine.turn == MachineLog::Turn::resumed) history.staged.proven.insert(place);
     for (Group* group : {&history.staged, &history.late}) {
       if (group->exposed.erase(place) > 0 || history.at_once.contains(place)) group->proven.insert(place);
     }
@@ -61,6 +62,7 @@ void RolloutPromises::on_runs(Place place, const std::string& version, FilesBefo
     histories_[machine.version].late.exposed.erase(place);
   }
   machine.version = version;
+  machine.turn = MachineLog::Turn::usual;
   machine.since = agents_.cluster().elapsed();
   if (version.empty()) return;
   History& history = histories_[version];
@@ -88,6 +90,7 @@ void RolloutPromises::on_runs(Place place, const std::string& version, FilesBefo
 void RolloutPromises::on_unaffected(Place place, const std::string& version) {
   note_soaked_machines();
   machines_[place].version = version;
+  machines_[place].turn = MachineLog::Turn::usual;
   histories_[version].ran.insert(place);
 }
 
@@ -114,8 +117,20 @@ void RolloutPromises::on_shutdown(Place place) {
 }
 
 void RolloutPromises::on_barred(Place place) {
+  note_soaked_machines();
+  MachineLog& machine = machines_[place];
+  if (histories_[machine.version].staged.exposed.contains(place) || machine.turn == MachineLog::Turn::resumed)
+    machine.turn = MachineLog::Turn::interrupted;
   on_shutdown(place);
-  machines_[place].up_since = Duration::max();
+  machine.up_since = Duration::max();
+}
+
+// The time in which it was barred proves nothing, because nobody has watched it.
+void RolloutPromises::on_allowed_again(Place place) {
+  MachineLog& machine = machines_[place];
+  if (machine.turn != MachineLog::Turn::interrupted) return;
+  machine.turn = MachineLog::Turn::resumed;
+  machine.since = agents_.cluster().elapsed();
 }
 
 // The operator has decided to try it again.

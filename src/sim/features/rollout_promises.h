@@ -51,6 +51,7 @@ class RolloutPromises {
   void on_started(Place place);
   void on_shutdown(Place place);
   void on_barred(Place place);
+  void on_allowed_again(Place place);
   void on_disk_replaced(Place place);
   void on_told_good(Place place, const std::string& version);
   void on_order(const std::string& version);
@@ -74,6 +75,9 @@ class RolloutPromises {
     std::set<Place> at_once{};  // the machines of that stage
   };
   struct MachineLog {
+    // It was barred in its turn, and had nothing to go back to. So its next turn changes no files.
+    enum class Turn : std::uint8_t { usual, interrupted, resumed };
+    Turn turn = Turn::usual;
     std::string version{};
     Duration since{};
     Duration up_since = Duration::max();

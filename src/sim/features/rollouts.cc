@@ -218,7 +218,8 @@ class StagedVersions final : public Feature {
       if (!machine.sync) return;
       const Time now = agents_.cluster().now(place).steady;
       const bool is_barred = done.error && done.error->is_forbidden;
-      if (std::exchange(machine.is_barred, is_barred) != is_barred && is_barred) promises_.on_barred(place);
+      if (std::exchange(machine.is_barred, is_barred) != is_barred)
+        is_barred ? promises_.on_barred(place) : promises_.on_allowed_again(place);
       if (done.error) {
         using Silence = services::rollout::Follower::Silence;
         machine.sync->on_no_answer(now, is_barred ? Silence::refused : Silence::agent_away);
