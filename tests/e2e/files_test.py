@@ -6,6 +6,7 @@ import os
 import shutil
 import signal
 import subprocess
+import threading
 import urllib.error
 import urllib.request
 
@@ -325,6 +326,17 @@ def test_an_agent_that_has_not_found_its_cluster_does_not_say_that_all_have_it(c
     n1 = holder(cluster, "n1", "--join", f"{cluster.network}.99").start()
     done = n1.ask("file", "put", str(made(cluster, 10)), "--wait", "all", "--timeout", "200ms", check=False)
     assert done.returncode == 1 and "none has answered n1 yet" in done.stdout
+
+
+def test_a_put_waits_for_an_agent_that_still_seeks_its_first_copy(cluster):
+    # Two new agents name each other. The first seeks its peer for 4 s, and a complete copy for 5 s. A read waits 8 s.
+    n1 = holder(cluster, "n1", "--join", f"{cluster.network}.12").start()
+    n2 = holder(cluster, "n2", "--join", n1.address, ip=f"{cluster.network}.12")
+    late_start = threading.Timer(4, n2.launch)
+    late_start.start()
+    done = n1.ask("file", "put", str(made(cluster, 10)), "--wait", "2", "--timeout", "60s", check=False)
+    late_start.join()
+    assert done.returncode == 0 and "2 of 2 members" in done.stdout, done.stderr
 
 
 def test_an_old_backup_leaves_the_files_alone(cluster):

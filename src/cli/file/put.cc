@@ -151,11 +151,23 @@ std::string put_line(const Awaited& awaited, bool waited) {
   return text + "\n";
 }
 
+// An agent that has just started takes the file, but may refuse to show it until it has its first copy of the keys.
+// Errors are left to the read that follows.
+void wait_until_shown(const ApiClient& client, const std::string& name, std::optional<Duration> timeout,
+                      const console::Interrupts& interrupts) {
+  TransferPatience patience(timeout);
+  while (!check_agent_complete(client)) {
+    const auto status = client.call(api::kGetFile, {name});
+    if (status || !is_restarting(status.error(), patience, interrupts)) return;
+  }
+}
+
 // Waits if the options say so, and prints the result.
 int await_announced(const ApiClient& client, const char* command, const std::string& name,
                     const FilePutOptions& options, std::optional<Duration> timeout, Terminal& terminal) {
   const auto failed = [&](const Error& error) { return report(terminal, command, error); };
   const console::Interrupts interrupts;
+  wait_until_shown(client, name, timeout, interrupts);
   const auto at_once = [&]() -> Result<Awaited> {
     const auto status = client.call(api::kGetFile, {name});
     if (!status) return Failure(status.error());
