@@ -53,7 +53,8 @@ void declare_rollout_skip(CLI::App& app, RolloutOptions& options) {
 Result<api::Rollout> find_rollout(const ApiClient& client, std::string prefix) {
   if (!prefix.ends_with('/')) prefix += '/';
   Error error{Errc::not_found, "no member applies " + prefix + " in stages",
-              "`hearsay rollout status` lists the prefixes"};
+              "`hearsay rollout status` lists the prefixes; if their members have been down since this agent "
+              "joined, ask an older agent"};
   for (const std::string& name : {prefix, std::string(kFileKeyPrefix) + prefix}) {
     const auto all = client.call(api::kListRollouts, {name});
     if (!all && name == prefix) error = all.error();
