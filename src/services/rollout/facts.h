@@ -84,6 +84,7 @@ struct Run {
   std::optional<End> halt{};  // of the present attempt
   // Trials of the same write, from before news of another good version made this run.
   std::set<std::string> other_trials{};
+  std::vector<std::string> other_order{};  // of the latest plan among those
 
   std::string trial() const { return id + "." + std::to_string(orders.attempt); }
 };

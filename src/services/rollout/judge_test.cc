@@ -123,6 +123,12 @@ TEST_F(RolloutJudge, a_member_that_has_begun_in_another_run_of_the_version_is_st
   EXPECT_EQ(verdict().failure.member, "f");
 }
 
+TEST_F(RolloutJudge, another_run_of_the_same_write_keeps_the_order_of_the_turns) {
+  const std::vector<std::string> usual = make_plan(facts).order;
+  facts.present.other_order = {usual[4], "gone", usual[1]};
+  EXPECT_EQ(make_plan(facts).order, (std::vector{usual[4], usual[1], usual[0], usual[2], usual[3], usual[5]}));
+}
+
 TEST_F(RolloutJudge, a_halt_is_shown_only_once_it_is_recorded_and_then_only_an_order_ends_it) {
   set("a", Phase::passed);
   for (const Presence presence : {Presence::down, Presence::removed}) {

@@ -199,22 +199,27 @@ std::optional<End> Ledger::halt_of_other_run(const Run& run, const KvVersion& wr
   return std::nullopt;
 }
 
-std::set<std::string> Ledger::trials_of_other_runs(const Run& run, const KvVersion& written) const {
-  std::set<std::string> trials;
-  if (run.orders.attempt > 0) return trials;
+void Ledger::read_other_runs(Run& run, const KvVersion& written) const {
+  run.other_trials.clear();
+  run.other_order.clear();
+  if (run.orders.attempt > 0) return;
   const std::string folder = key("plan/");
+  KvVersion latest = written;
   for (const KvEntry& entry : read(ListKv{.prefix = folder, .values = false})) {
     Run other{.id = entry.key.substr(folder.size())};
     if (entry.version < written || other.id == run.id) continue;
-    if (record<Plan>("plan/" + other.id).value_or(Plan{}).version != run.version) continue;
+    Plan plan = record<Plan>("plan/" + other.id).value_or(Plan{});
+    if (plan.version != run.version) continue;
     read_run(other);
-    trials.insert(other.trial());
+    run.other_trials.insert(other.trial());
+    if (entry.version < latest) continue;
+    latest = entry.version;
+    run.other_order = std::move(plan.order);
   }
   // Wiped members may have taken it for a first version, which has no plan.
   Run first = first_run_of(run.version);
   read_run(first);
-  if (first.id != run.id && !first.halt && first.orders.attempt == 0) trials.insert(first.trial());
-  return trials;
+  if (first.id != run.id && !first.halt && first.orders.attempt == 0) run.other_trials.insert(first.trial());
 }
 
 // A run that was replaced before its end has only a plan, and a first version that was halted has only an end.
@@ -244,7 +249,7 @@ void Ledger::read_records(Facts& facts, const KvVersion& written) const {
     if (!run->halt && run->version == facts.present.version) run->halt = halt_of_other_run(*run, written);
   }
   if (!facts.present.halt && !facts.is_present_good()) facts.present.halt = record<End>(kRestoringRecord);
-  facts.present.other_trials = trials_of_other_runs(facts.present, written);
+  read_other_runs(facts.present, written);
 }
 
 std::vector<KvEntry> Ledger::plans() const {

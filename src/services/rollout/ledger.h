@@ -62,7 +62,8 @@ class Ledger {
   // Whether a value under the prefix was written or deleted after the orders of this run.
   bool was_written_since_orders(const Run& run) const;
   bool has_run_besides(const Run& run) const;
-  std::set<std::string> trials_of_other_runs(const Run& run, const KvVersion& written) const;
+  // Fills in Run::other_trials and Run::other_order.
+  void read_other_runs(Run& run, const KvVersion& written) const;
   std::optional<End> halt_of_other_run(const Run& run, const KvVersion& written) const;
   std::vector<KvChange> delete_old_runs(const Facts& facts) const;
   std::vector<KvChange> copy_present() const;

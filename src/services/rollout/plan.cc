@@ -17,6 +17,16 @@ void append_member(Plan& plan, const std::string& name, const Participant& membe
     plan.started[name] = member.report.started;
 }
 
+// The stages may have begun in another run of the same write. In a new order, they would reach further members.
+void keep_order(Plan& plan, const std::vector<std::string>& former_order) {
+  std::map<std::string_view, std::size_t> places;
+  for (const std::string& name : former_order) places.emplace(name, places.size());
+  std::ranges::stable_sort(plan.order, {}, [&](const std::string& name) {
+    const auto found = places.find(name);
+    return found == places.end() ? places.size() : found->second;
+  });
+}
+
 void update_bystanders(Plan& plan, const Facts& facts) {
   for (const auto& [name, bystander] : facts.bystanders) {
     if (bystander.state == Bystander::State::steady) plan.bystanders.emplace(name, bystander.run);
@@ -278,6 +288,7 @@ Plan make_plan(const Facts& facts) {
     for (const auto& [hash, name] : members) places.emplace(before++ * kMillionths / members.size(), hash, name);
   }
   for (const auto& [share_before, hash, name] : places) append_member(plan, name, facts.member(name));
+  keep_order(plan, facts.present.other_order);
   plan.absent.insert(facts.former.begin(), facts.former.end());
   for (const std::string& name : plan.order) plan.absent.erase(name);
   // For a further attempt, a restart during the one before does not matter.

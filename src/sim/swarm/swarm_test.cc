@@ -351,6 +351,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {2748683,
        "the writer's clock was ahead, so a member that returned took the version for one that nobody had tried"},
       {2795059, "a member that had failed went back to its late turn, and its report forgot the failure"},
+      {2845614, "news of a good version gave a write another run, whose plan had another member first"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)
