@@ -19,6 +19,15 @@ def test_a_new_machine_that_leaves_in_its_soak_says_so_in_its_report(fleet):
     assert rollout(first)["state"] == "done"
 
 
+def test_going_back_names_a_member_whose_killed_sync_has_left_it_with_the_version(fleet):
+    first, second, _ = fleet.in_order(3, soak="5s", stages="1")
+    run(second, "kv put web/conf 3")
+    wait_until("it soaks", lambda: rollout(second)["members"][0]["state"] == "soaking")
+    first.sync.kill()
+    said = run(second, "kv put web/conf 2 --wait applied")
+    assert has(first) == "3" and f"until their sync runs: {first.name}" in said
+
+
 def test_an_abort_does_not_wait_for_members_that_have_shut_down(fleet):
     first, *others = fleet.in_order(3, then="while grep -q 3 $HEARSAY_DIR/conf; do sleep 0.1; done")
     run(first, "kv put web/conf 3 --wait 3")

@@ -23,6 +23,17 @@ bool is_left_out(const api::RolloutMember& member) {
   return is_in_state(member, MemberState::down) || is_in_state(member, MemberState::skipped);
 }
 
+// Those whose last report has a version that the history shows in one of these states.
+std::vector<std::string> members_down_with(const api::Rollout& rollout,
+                                           std::initializer_list<Rollout::State> states) {
+  return members_with(rollout, [&](const api::RolloutMember& member) {
+    const auto past = std::ranges::find(rollout.history, member.version, &api::PastRollout::version);
+    return is_in_state(member, MemberState::down) && member.version != rollout.good &&
+           past != rollout.history.end() &&
+           std::ranges::any_of(states, [&](Rollout::State state) { return past->state == name_of(state); });
+  });
+}
+
 // The version has passed its stages, and only late members are concerned.
 bool is_after_stages(const api::Rollout& rollout) { return rollout.now.version == rollout.good; }
 
@@ -139,14 +150,10 @@ std::string rollout_remarks(const api::Rollout& rollout) {
   // That looks like a scale-in, so it need not have halted the version.
   text += remark("shut down or left while trying this version, so check that it was not the cause",
                  rollout.ended_in_trial);
-  const auto has_halted_version = [&](const api::RolloutMember& member) {
-    const auto past = std::ranges::find(rollout.history, member.version, &api::PastRollout::version);
-    return is_in_state(member, MemberState::down) && member.version != rollout.good &&
-           past != rollout.history.end() &&
-           (past->state == name_of(Rollout::State::halted) || past->state == name_of(Rollout::State::aborted));
-  };
-  text +=
-      remark("these may keep a halted version until their sync runs", members_with(rollout, has_halted_version));
+  text += remark("these may keep a halted version until their sync runs",
+                 members_down_with(rollout, {Rollout::State::halted, Rollout::State::aborted}));
+  text += remark("these may keep a version that was replaced before it had passed, until their sync runs",
+                 members_down_with(rollout, {Rollout::State::replaced}));
   if (is_taken_back(rollout) && is_after_stages(rollout))
     text +=
         had_stages(rollout)
