@@ -73,6 +73,7 @@ struct Rollout {
     bool is_on_trial = false;   // it would go back from its version if it lost its agent
     bool is_excluded = false;   // the changes of the present version are only for other members
     bool has_departed = false;  // it has left or shut down, so nobody waits for it
+    std::string last_tried{};   // if it went down with no known `version`: the one that it may have
   };
   struct Past {
     std::string version;

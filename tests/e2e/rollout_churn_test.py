@@ -28,6 +28,14 @@ def test_going_back_names_a_member_whose_killed_sync_has_left_it_with_the_versio
     assert has(first) == "3" and f"until their sync runs: {first.name}" in said
 
 
+def test_a_halt_names_a_member_whose_sync_was_killed_while_it_applied_the_version(fleet):
+    first, second, _ = fleet.in_order(3, then="if grep -q 3 $HEARSAY_DIR/conf; then sleep 20; fi", stages="1")
+    run(second, "kv put web/conf 3")
+    wait_until("it has switched its files", lambda: has(first) == "3")
+    first.sync.kill()
+    assert f"these may keep a halted version until their sync runs: {first.name}" in run(second, "rollout status web --wait", 1)
+
+
 def test_an_abort_does_not_wait_for_members_that_have_shut_down(fleet):
     first, *others = fleet.in_order(3, then="while grep -q 3 $HEARSAY_DIR/conf; do sleep 0.1; done")
     run(first, "kv put web/conf 3 --wait 3")

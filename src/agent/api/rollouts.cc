@@ -21,7 +21,8 @@ api::Rollout rollout_view(const Rollout& rollout) {
                               .tried = row.has_tried,
                               .on_trial = row.is_on_trial,
                               .excluded = row.is_excluded,
-                              .departed = row.has_departed};
+                              .departed = row.has_departed,
+                              .last_tried = row.last_tried};
   };
   const auto past = [](const Rollout::Past& row) {
     return api::PastRollout{.version = row.version,

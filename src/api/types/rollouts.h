@@ -18,7 +18,8 @@ HEARSAY_STRUCT(RolloutMember, "A member that takes part in a rollout.",
   (bool, tried, "It has begun to apply the present version.", kOmitEmpty),
   (bool, on_trial, "It would go back from its version if it lost its agent.", kOmitEmpty),
   (bool, excluded, "The changes of the present version are only for other members.", kOmitEmpty),
-  (bool, departed, "It has left or shut down, so nobody waits for it.", kOmitEmpty));
+  (bool, departed, "It has left or shut down, so nobody waits for it.", kOmitEmpty),
+  (Text, last_tried, "If it went down while it changed its version: the one that it has last begun to try, and may have.", kOmitEmpty));
 
 HEARSAY_STRUCT(PastRollout, "One version that was rolled out.",
   (Text, version, "The version."),

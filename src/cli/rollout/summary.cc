@@ -23,13 +23,13 @@ bool is_left_out(const api::RolloutMember& member) {
   return is_in_state(member, MemberState::down) || is_in_state(member, MemberState::skipped);
 }
 
-// Those whose last report has a version that the history shows in one of these states.
+// Those that may have a version that the history shows in one of these states.
 std::vector<std::string> members_down_with(const api::Rollout& rollout,
                                            std::initializer_list<Rollout::State> states) {
   return members_with(rollout, [&](const api::RolloutMember& member) {
-    const auto past = std::ranges::find(rollout.history, member.version, &api::PastRollout::version);
-    return is_in_state(member, MemberState::down) && member.version != rollout.good &&
-           past != rollout.history.end() &&
+    const std::string& version = member.version.empty() ? member.last_tried : member.version;
+    const auto past = std::ranges::find(rollout.history, version, &api::PastRollout::version);
+    return is_in_state(member, MemberState::down) && version != rollout.good && past != rollout.history.end() &&
            std::ranges::any_of(states, [&](Rollout::State state) { return past->state == name_of(state); });
   });
 }

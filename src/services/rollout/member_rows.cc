@@ -65,6 +65,8 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
   row.status = member.is_up() ? reported_state(facts, member, is_for_all) : MemberState::down;
   if ((is_for_all ? run.orders.left_out : run.orders.skipped).contains(name)) row.status = MemberState::skipped;
   row.has_departed = member.has_departed();
+  // A sync that ends in order goes back by itself.
+  if (!member.is_up() && row.version.empty() && !member.report.has_ended) row.last_tried = member.report.tried;
   row.is_excluded = is_this(member.report.excluded);
   if (!is_for_all && row.is_excluded) {
     row.status = MemberState::skipped;

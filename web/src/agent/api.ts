@@ -1051,6 +1051,7 @@ export interface RolloutMember {
   on_trial?: boolean;
   excluded?: boolean;
   departed?: boolean;
+  last_tried?: string;
 }
 export interface RolloutNotice {
   kind: "rollout";
