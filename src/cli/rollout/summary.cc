@@ -81,13 +81,18 @@ std::vector<std::string> members_awaited(const api::Rollout& rollout) {
     // It may have gone down since. The reason then still quotes its report.
     return has_failed(member) || rollout.now.reason.starts_with(member.name + ": ");
   });
+  const auto is_down_in_plan = [](const api::RolloutMember& member) {
+    return is_in_state(member, MemberState::down) && member.stage != 0;
+  };
+  const bool is_any_down_in_plan = std::ranges::any_of(rollout.members, is_down_in_plan);
   return members_with(rollout, [&](const api::RolloutMember& member) {
     const bool is_down = is_in_state(member, MemberState::down);
     const bool has_turn = member.stage != 0 && member.stage <= rollout.now.stage;
     if (rollout.cause == name_of(Rollout::Cause::too_few_members)) return is_down && !member.departed;
     if (rollout.cause == name_of(Rollout::Cause::member_stuck))
       return (has_turn && !member.note.empty()) || has_failed(member);
-    if (rollout.cause == name_of(Rollout::Cause::member_silent)) return is_down && member.stage != 0;
+    if (rollout.cause == name_of(Rollout::Cause::member_silent))
+      return is_any_down_in_plan ? is_down_in_plan(member) : has_turn && is_in_state(member, MemberState::waiting);
     if (is_after_stages(rollout)) return has_failed(member);
     return is_down && !member.departed && has_turn && !is_failure_reported && is_taken_back(rollout);
   });

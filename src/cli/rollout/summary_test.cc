@@ -1,0 +1,21 @@
+#include "cli/rollout/summary.h"
+
+#include <gmock/gmock.h>
+
+namespace hearsay::cli {
+
+TEST(RolloutSummary,
+     a_block_by_silence_advises_to_skip_the_member_that_is_down_or_else_the_one_that_does_not_begin) {
+  api::Rollout rollout;
+  rollout.now.prefix = "web/";
+  rollout.now.version = "2";
+  rollout.now.state = "blocked";
+  rollout.now.stage = 1;
+  rollout.cause = "member_silent";
+  rollout.members = {{.name = "a", .stage = 1, .state = "waiting"}, {.name = "b", .stage = 2, .state = "waiting"}};
+  EXPECT_THAT(rollout_remarks(rollout), testing::EndsWith("to continue without it: hearsay rollout skip web/ a\n"));
+  rollout.members[1].state = "down";
+  EXPECT_THAT(rollout_remarks(rollout), testing::EndsWith("to continue without it: hearsay rollout skip web/ b\n"));
+}
+
+}  // namespace hearsay::cli
