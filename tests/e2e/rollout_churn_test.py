@@ -36,6 +36,27 @@ def test_a_halt_names_a_member_whose_sync_was_killed_while_it_applied_the_versio
     assert f"these may keep a halted version until their sync runs: {first.name}" in run(second, "rollout status web --wait", 1)
 
 
+def test_writing_the_same_values_again_does_not_end_the_wait_for_an_agent_that_may_have_a_halt(fleet):
+    workers = first, second = fleet.in_order(2)
+    deployer = fleet.add()
+    wait_until("it sees them", lambda: len(names_up(deployer)) == 2)
+    for one in workers:
+        one.sync.terminate()
+        one.sync.wait()
+    run(deployer, "kv put web/conf 3 --wait 3")
+    for one in (*workers, deployer):
+        one.end(signal.SIGTERM)
+    for one in workers:
+        one.start()
+    for one in workers:
+        fleet.sync(one)
+    wait_until("they wait for it", lambda: deployer.name in rollout(first)["line"])
+    run(first, "kv put web/conf 2")
+    wait_until("they have the last good values", lambda: rollout(first)["state"] == "done")
+    assert deployer.name in run(first, "kv put web/conf 3 --wait applied --timeout 8s", 1)
+    assert "3" not in seen(first) + seen(second)
+
+
 def test_an_abort_does_not_wait_for_members_that_have_shut_down(fleet):
     first, *others = fleet.in_order(3, then="while grep -q 3 $HEARSAY_DIR/conf; do sleep 0.1; done")
     run(first, "kv put web/conf 3 --wait 3")

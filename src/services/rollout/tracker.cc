@@ -41,6 +41,10 @@ bool was_just_found(const Context& context, Time compared_at) {
   return first_came != kNever && compared_at < first_came;
 }
 
+Duration age_of(const Context& context, WallTime written) {
+  return std::clamp<WallTime::duration>(context.now.wall - written, {}, std::chrono::hours(24));
+}
+
 std::string attempt_of(const Run& run) { return run.version + "." + std::to_string(run.orders.attempt); }
 
 }  // namespace
@@ -123,8 +127,7 @@ void Tracker::read_values(const Context& context) {
   facts_.lacks_room = answer_in<ReadKvOverflow>(services_.read(ReadKvOverflow{}, now));
   facts_.writer = written_.writer;
   facts_.version_age = now - version_since_;
-  facts_.written_ago =
-      std::clamp<WallTime::duration>(context.now.wall - written_.written(), {}, std::chrono::hours(24));
+  facts_.written_ago = age_of(context, written_.written());
   facts_.may_predate_start = is_date_in_doubt_ || facts_.written_ago > uptime_of(context);
   facts_.records_age = now - records_since_;
   facts_.blocked_by = limit_error_.empty() ? Rollout::Cause::none : Rollout::Cause::too_large;
@@ -132,6 +135,18 @@ void Tracker::read_values(const Context& context) {
   if (const std::string why = why_incomplete(context); !why.empty()) {
     facts_.blocked_by = Rollout::Cause::incomplete;
     facts_.blocked_reason = context.config.name + why;
+  }
+}
+
+// The same values get the same run again, so writing them again must not end the wait for those that may have
+// halted it while this node was down.
+void Tracker::keep_age_of_repeated_write(const Context& context) {
+  if (facts_.is_present_good()) return;
+  if (facts_.present.id == old_run_.id) {
+    facts_.may_predate_start = true;
+    facts_.written_ago = std::max(facts_.written_ago, age_of(context, old_run_.written));
+  } else if (facts_.may_predate_start) {
+    old_run_ = {facts_.present.id, written_.written()};
   }
 }
 
@@ -183,6 +198,7 @@ void Tracker::judge_again(const Context& context) {
   read_values(context);
   if (has_new_records_) ledger.read_records(facts_, written_);
   has_new_records_ = false;
+  keep_age_of_repeated_write(context);
   doubts_.read(context, facts_);
   roster_.refresh(context, facts_);
   find_bystanders(

@@ -66,6 +66,7 @@ class Tracker {
   bool may_be_older_than_dated(const Context& context, const KvVersion& write) const;
   std::uint32_t life_of(const Context& context, const std::string& member) const;
   void read_values(const Context& context);
+  void keep_age_of_repeated_write(const Context& context);
   std::string why_incomplete(const Context& context) const;
   void note_duty(Time now);
   bool has_duty() const {
@@ -92,6 +93,11 @@ class Tracker {
   bool has_new_copy_ = true;
   std::string copy_version_;
   std::string limit_error_;
+  struct OldRun {
+    std::string id;
+    WallTime written{};
+  };
+  OldRun old_run_;                 // the last one whose write may have come before this node's start
   KvVersion written_;              // the latest value
   bool is_date_in_doubt_ = false;  // of that write
   bool has_read_values_ = false;
