@@ -267,7 +267,9 @@ void Rollouts::ask_for_departures(Context& context) {
   const auto misses_former = [](const auto& entry) {
     const Facts& tracked = entry.second.facts();
     const bool blocks_late_turns = entry.second.verdicts().late.rollout.cause == Rollout::Cause::too_few_members;
-    return ((tracked.misses_members || blocks_late_turns) && !tracked.former.empty()) ||
+    // The only node that may write the plan does not add a member whose leave it knows of.
+    const bool awaits_revision = tracked.present.plan && entry.second.verdicts().present.due == Verdict::Due::plan;
+    return ((tracked.misses_members || blocks_late_turns || awaits_revision) && !tracked.former.empty()) ||
            !tracked.own_unheard.empty() || !entry.second.verdicts().present.queue.missed_bystanders.empty();
   };
   if (std::ranges::none_of(trackers_, misses_former)) return departures_.stop_asking();
