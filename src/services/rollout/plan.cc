@@ -306,8 +306,17 @@ bool is_left_to_newcomers(const Facts& facts, const Queue& queue, const std::str
          std::ranges::any_of(queue.counted, is_up);
 }
 
-Plan plan_with_ends(const Facts& facts, const EndsByName& ends) {
+Plan plan_with_returned_members(const Facts& facts) {
   Plan plan = facts.present.plan.value();
+  for (const auto& [name, member] : facts.members) {
+    const bool is_excluded = plan.excluded.contains(name) || member.report.excluded == plan.version;
+    if (member.is_up() && !is_excluded && plan.gone.erase(name) > 0) plan.absent.insert(name);
+  }
+  return plan;
+}
+
+Plan plan_with_ends(const Facts& facts, const EndsByName& ends) {
+  Plan plan = plan_with_returned_members(facts);
   const auto maybe_note = [&](const std::string& name) {
     if (ends.contains(name) && plan.ended.size() < kStartsNotedMax) plan.ended[name] = ends.at(name).run;
   };

@@ -21,7 +21,9 @@ inline Plan revise_plan(const Facts& facts) { return revise_plan(facts, planned_
 std::size_t shutdowns_allowed(const Facts& facts, const Queue& queue);
 // Whether other members are up, but the plan has none of them. REQUIRES: as for revise_plan().
 bool is_left_to_newcomers(const Facts& facts, const Queue& queue, const std::string& self);
-// The present plan with these ends, as far as it still counts their members. REQUIRES: there is one.
+// The present plan, in which members that had gone and are up again count. REQUIRES: there is one.
+Plan plan_with_returned_members(const Facts& facts);
+// The same with these ends, as far as it still counts their members. REQUIRES: there is one.
 Plan plan_with_ends(const Facts& facts, const EndsByName& ends);
 
 }  // namespace hearsay::services::rollout

@@ -56,6 +56,7 @@ void Rollouts::on_command(Context& context, CommandId id, const HandOverRollouts
   life_ = command.is_leaving ? Life::leaving : std::max(life_, Life::shutting_down);
   if (trackers_.empty() && former_.ends().recent(context.now).empty())
     return done<HandOverRollouts>(context, id, {});
+  for (auto& [key, tracker] : trackers_) tracker.maybe_count_returned_members(context);
   maybe_save_ends(context);
   if (command.is_leaving) {
     for (auto& [key, tracker] : trackers_) tracker.maybe_add_newcomers_to_plan(context);

@@ -284,6 +284,15 @@ void Tracker::maybe_add_newcomers_to_plan(Context& context) {
   services_.on_command(context, Ask(CommandId{}, write));
 }
 
+void Tracker::maybe_count_returned_members(Context& context) {
+  refresh(context);
+  if (!can_revise_plan(context)) return;
+  Plan plan = plan_with_returned_members(facts_);
+  if (plan == facts_.present.plan) return;
+  const WriteKv write{std::vector{ledger.plan_change(facts_.present, std::move(plan))}};
+  services_.on_command(context, Ask(CommandId{}, write));
+}
+
 void Tracker::write_last_records(Context& context, const EndsByName& ends) {
   refresh(context);
   const Run& run = facts_.present;

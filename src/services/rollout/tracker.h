@@ -39,6 +39,9 @@ class Tracker {
   void write_last_records(Context& context, const EndsByName& ends);
   // This node leaves, and then forgets who takes part. If it starts again, only the plan can tell that.
   void maybe_add_newcomers_to_plan(Context& context);
+  // Before this node ends. Such a member may continue without it, so the plan on its disk must make the next run
+  // wait for that member.
+  void maybe_count_returned_members(Context& context);
 
   // Brings the facts and verdicts up to date.
   void refresh(const Context& context);

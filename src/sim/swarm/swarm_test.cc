@@ -127,6 +127,8 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {513250, "an ephemeral member returned after its seed and all that it knew had left"},
       {559339, "a member told the others of a leave, but waited for that member itself"},
       {596693, "a member waited for a plan with a saved member, whose leave the only writer of plans had heard"},
+      {609161,
+       "members shut down with a plan in which one that had returned was gone, and that one tried the version"},
       {543276, "the checker overlooked the second soak of a member that was barred, and had kept the version"},
   };
   for (const auto& [seed, why] : kFound) {
