@@ -195,7 +195,9 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   // Meanwhile this node asks the others (missed_ends.h).
   if (member.lacks_result) presence = now - absent_since < kReportWait ? Presence::unsure : Presence::down;
   const bool seems_orderly = presence == Presence::departed || presence == Presence::stopped;
-  if (seems_orderly && (has_missed_return(facts, name, member) || may_have_forgotten_trial(facts, name))) {
+  const bool knows_latest_end = told_end && told_end->is_announced && !is_of_earlier_run(facts, name, *told_end);
+  const bool may_have_run_since = has_missed_return(facts, name, member) && !knows_latest_end;
+  if (seems_orderly && (may_have_run_since || may_have_forgotten_trial(facts, name))) {
     presence = status == Status::left || seems_failed(members, id) ? Presence::down : Presence::unsure;
     if (member.is_barred) presence = Presence::removed;  // no report will come
   }
