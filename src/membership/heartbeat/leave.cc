@@ -23,9 +23,14 @@ void Leave::on_time(Context& context) {
   if (context.now.steady < next_) return;
   cycle_.pick(context.members, context.now.steady, rng_,
               std::max<std::size_t>(kLeaveFanoutMin, context.config.heartbeat.fanout), picked_);
-  for (const MemberId id : picked_) {
+  for (std::size_t place = 0; place < picked_.size(); ++place) {
+    const MemberId id = picked_[place];
     wire::Heartbeat& last = heartbeats_->begin(context, wire::HearsayType::echo);
     last.entries.push_back(heartbeats_->entry(context, context.members.self(), false));
+    // Newcomers that know only this node would never find each other.
+    const MemberId next = picked_[(place + 1) % picked_.size()];
+    if (next != id && context.now.steady - context.members.row(next).status_since < kNewcomerAge)
+      last.entries.push_back(heartbeats_->entry(context, next, true));
     context.out.send(component::Peer{context.members.address(id), true, broadcast::Audience::hearsay}, last);
   }
   if (!picked_.empty()) ++rounds_;
