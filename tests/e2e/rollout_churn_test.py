@@ -57,6 +57,15 @@ def test_writing_the_same_values_again_does_not_end_the_wait_for_an_agent_that_m
     assert "3" not in seen(first) + seen(second)
 
 
+def test_a_wait_ends_once_a_member_that_hangs_in_another_version_is_skipped(fleet):
+    first, second, _ = fleet.in_order(3, then="while grep -q 3 $HEARSAY_DIR/conf; do sleep 0.1; done", stages="1")
+    run(second, "kv put web/conf 3")
+    wait_until("it has switched its files", lambda: has(first) == "3")
+    run(second, "kv put web/conf 2")
+    run(second, f"rollout skip web {first.name}")
+    assert f"skipped or down: {first.name}" in run(second, "rollout status web --wait --timeout 15s")
+
+
 def test_an_abort_does_not_wait_for_members_that_have_shut_down(fleet):
     first, *others = fleet.in_order(3, then="while grep -q 3 $HEARSAY_DIR/conf; do sleep 0.1; done")
     run(first, "kv put web/conf 3 --wait 3")

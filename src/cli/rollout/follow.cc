@@ -174,7 +174,10 @@ class FollowedRollout {
         return tell(member.name + " had other files before, so its soak must end first");
     }
     // Each hears with its next step that the rollout is done. A script may stop its agent right after this command.
-    if (std::ranges::any_of(last_.members, &api::RolloutMember::on_trial)) return;
+    const auto is_still_on_trial = [](const api::RolloutMember& member) {
+      return member.on_trial && !is_in_state(member, Rollout::MemberState::skipped);
+    };
+    if (std::ranges::any_of(last_.members, is_still_on_trial)) return;
     // The last good values need no stages, but their share all the same.
     if (const std::size_t have = members_with_good(last_).size(); have < last_.needed)
       return tell("only " + counted(have, "member is", "members are") + " known to have it, and it needs " +
