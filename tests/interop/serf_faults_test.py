@@ -126,13 +126,13 @@ def test_a_newcomer_with_a_name_that_is_taken_changes_nobodys_mind(mixed, name, 
     twin.launch()
     wait_until("the newcomer answers", twin.answers, 30)
     if kind == "serf":
-        twin.join(mixed.s1)
+        # It gives in so soon that its gossip may miss both of our agents, so it also joins one of them.
+        twin.join(mixed.s1, mixed.h1)
         # It asks all members who owns the name. Answers of hearsay agents count as well.
         wait_until("the newcomer gives in", lambda: not twin.is_running(), 30)
         assert "minority in name conflict resolution, quitting" in twin.log_text()
     elif policy == "stop":
-        # A hearsay agent asks the same question, and Serf agents answer, too. It gives in so soon that its gossip may
-        # miss both of our agents, so it also joins one of them.
+        # A hearsay agent asks the same question, and Serf agents answer, too.
         twin.ask("join", mixed.s1.address, mixed.h1.address, check=False)
         wait_until("the newcomer gives in", lambda: not twin.is_running(), 30)
         assert twin.process.returncode == 1
