@@ -15,6 +15,8 @@ namespace {
 constexpr std::size_t kHandOverTriesMax = 32;
 // After this time, further members are asked, or one confirmation is enough.
 constexpr Duration kHandOverPatience = std::chrono::milliseconds(250);
+// Short, because the process is about to end.
+constexpr Duration kHandOverRetry = std::chrono::milliseconds(50);
 constexpr Duration kLastRecordsSpread = std::chrono::milliseconds(500);
 
 }  // namespace
@@ -28,6 +30,7 @@ void HandOver::begin(const Context& context, CommandId id, const HandOverRollout
 }
 
 void HandOver::on_new_member(const Context& context) {
+  if (are_records_spreading_) due_ = context.now.steady;
   if (!std::exchange(has_ended_unheard_, false)) return;
   deadline_ = std::min(deadline_, context.after(HandOverRollouts{}.timeout));
   due_ = context.now.steady;
@@ -45,13 +48,14 @@ HandOver::Next HandOver::proceed(Context& context, const Witnesses& witnesses, B
     asked_at_ = now;
     --wanted;
   }
-  // A member that has just joined declines until it has its peer's table. Without a command, nobody waits for the
-  // further tries.
-  const bool tries_again =
-      commands_.empty() && streams_.empty() && confirmed_ == 0 && !was_declined_ && !asked_.empty();
+  // A member that has just joined declines until it has its peer's table. It is asked again only if that delays no
+  // command.
+  const bool has_time = commands_.empty() || are_records_spreading_;
+  const bool tries_again = has_time && streams_.empty() && confirmed_ == 0 && !was_declined_ && !asked_.empty();
   if (tries_again) asked_.clear();
-  if (!tries_again && streams_.empty() && (confirmed_ > 0 || !witnesses.may_grow)) return finish(context);
-  due_ = std::min(deadline_, context.after(kHandOverPatience));
+  const bool keeps_waiting = confirmed_ == 0 && (tries_again || witnesses.may_grow || are_records_spreading_);
+  if (streams_.empty() && !keeps_waiting) return finish(context);
+  due_ = std::min(deadline_, context.after(tries_again ? kHandOverRetry : kHandOverPatience));
   return Next::nothing;
 }
 
@@ -74,7 +78,8 @@ void HandOver::on_declined(const Context& context, StreamId stream) {
 }
 
 HandOver::Next HandOver::finish(Context& context) {
-  if (std::exchange(was_declined_, false) && confirmed_ == 0) {
+  if (std::exchange(was_declined_, false) && confirmed_ == 0 && !are_records_spreading_) {
+    are_records_spreading_ = true;
     streams_.clear();
     due_ = deadline_ = context.after(kLastRecordsSpread);
     return Next::write_records;

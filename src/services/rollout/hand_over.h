@@ -46,6 +46,7 @@ class HandOver {
   std::vector<StreamId> streams_;
   std::size_t confirmed_ = 0;
   bool was_declined_ = false;
+  bool are_records_spreading_ = false;  // since Next::write_records
   bool has_ended_unheard_ = false;
   Time asked_at_{};  // the last member
   Time due_ = kNever;

@@ -33,6 +33,18 @@ class RolloutHandOverTest : public tests::ComponentFixture {
   std::optional<CommandDone> end;
 };
 
+TEST_F(RolloutHandOverTest, a_member_that_returns_while_the_last_records_spread_is_asked) {
+  const MemberId returning = witnesses.members.back();
+  witnesses.members.resize(1);
+  hand_over.on_declined(context(), proceed().at(0));
+  EXPECT_TRUE(proceed().empty());
+  witnesses.members = {returning};
+  hand_over.on_new_member(context());
+  hand_over.on_answer(context(), proceed().at(0), true);
+  proceed();
+  EXPECT_FALSE(end.value().error);
+}
+
 TEST_F(RolloutHandOverTest, others_are_asked_in_place_of_members_that_end_or_are_gone) {
   const auto first = proceed();
   ASSERT_EQ(first.size(), 3u);

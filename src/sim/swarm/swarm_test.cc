@@ -131,6 +131,7 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
        "members shut down with a plan in which one that had returned was gone, and that one tried the version"},
       {615819, "a member had missed a short run of another one, and did not believe the others' word on its leave"},
       {615689, "the last old member left just after two newcomers had joined it, and they never met"},
+      {635835, "the only witness of a shutdown ended without a word to a member that had just returned"},
       {543276, "the checker overlooked the second soak of a member that was barred, and had kept the version"},
   };
   for (const auto& [seed, why] : kFound) {
