@@ -84,8 +84,8 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
   add_fault("--event", "event", "NODE@TIME", "it fires a user event");
   add_fault("--query", "query", "NODE@TIME", "it asks all members something, or one of them");
   add_fault("--kv", "kv", "NODE@TIME", "it sets or deletes some keys of the shared configuration");
-  add_fault("--stop", "stop", "NODE@TIME+DOWN",
-            "it shuts down cleanly and comes back; this and the following faults imply --data-dirs");
+  add_fault("--stop", "stop", "NODE@TIME[+DOWN]",
+            "it shuts down cleanly, permanently or for this long; this and the following faults imply --data-dirs");
   add_fault("--crash-on-write", "crash-on-write", "NODE@TIME+DURATION",
             "it crashes during a write to its disk in this time, and comes back at the end");
   add_fault("--power-cut", "power-cut", "SHARE@TIME+DOWN/WINDOW",

@@ -85,7 +85,8 @@ void FaultInjector::plan_fault(const Fault& fault, const base::Rng& rng) {
     case Fault::What::backup:
       return plan_at(fault.at, [this, place] { agents_->back_up(place); });
     case Fault::What::stop:
-      return plan_while(fault, [this, place](bool on) { on ? stop(place) : restart(place, Disk::kept); });
+      return plan_while(fault,
+                        [this, place, ends](bool on) { on ? stop(place, !ends) : restart(place, Disk::kept); });
     case Fault::What::crash_on_write:
       plan_at(fault.at,
               [this, place] { agents_->disk(place).crash_at_write([this, place] { crash(place, {}); }); });
@@ -373,13 +374,14 @@ void FaultInjector::crash(Place place, const End& end) {
   join_again_.erase(place);
 }
 
-void FaultInjector::stop(Place place) {
+void FaultInjector::stop(Place place, bool for_ever) {
   Actor& actor = actors_[place];
   if (!cluster_.is_up(place) || std::exchange(actor.stops, true)) return;
   say(place, "is told to end");
-  agents_->stop(place, [this, place] {
+  agents_->stop(place, [this, place, for_ever] {
     if (!actors_[place].has_left) cluster_.command(place, Goodbye{});
-    cluster_.later(place, kGoodbye, [this, place] { crash(place, {.in_order = true}); });
+    cluster_.later(place, kGoodbye,
+                   [this, place, for_ever] { crash(place, {.for_ever = for_ever, .in_order = true}); });
   });
 }
 

@@ -94,7 +94,7 @@ class FaultInjector {
   void save(Place place);
   void crash(Place place, const End& end);
   // Ends in order, as when a new release is installed. REQUIRES: the plan has data directories.
-  void stop(Place place);
+  void stop(Place place, bool for_ever = false);
   enum class Disk : std::uint8_t { kept, wiped, restored };
   void restart(Place place, Disk disk);
   void restart_agent(Place place, Disk disk);

@@ -39,7 +39,7 @@ constexpr std::array<FaultKind, kFaultKinds> kKinds{{
     {"event", Subject::node, Lasts::no},
     {"query", Subject::node, Lasts::no},
     {"kv", Subject::node, Lasts::no},
-    {"stop", Subject::node, Lasts::must},
+    {"stop", Subject::node, Lasts::may},
     {"crash-on-write", Subject::node, Lasts::must},
     {"power-cut", Subject::share, Lasts::must, Extra::window},
     {"backup", Subject::node, Lasts::no},
@@ -154,7 +154,7 @@ const FaultKind& kind_of(Fault::What what) {
 
 bool is_for_ever(const Fault& fault) {
   using What = Fault::What;
-  if (fault.what == What::power_off) return fault.lasts == Duration{};
+  if (fault.what == What::power_off || fault.what == What::stop) return fault.lasts == Duration{};
   return fault.what == What::crash || fault.what == What::dump;
 }
 

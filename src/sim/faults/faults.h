@@ -45,7 +45,7 @@ struct Fault {
     query,         // it asks all members something, or one of them
     kv,            // it writes the shared configuration: like `write`, now and then a value larger than a packet
     // The rest needs data directories (sim/cluster/agents).
-    stop,            // it ends in order, and is back after `lasts`
+    stop,            // it ends in order, forever or for `lasts`
     crash_on_write,  // it crashes during one of its writes within `lasts`, and is back after that time
     power_cut,    // this share of the machines loses its power at once. Each is back after `lasts`, within `amount`
     backup,       // its data directory is copied
