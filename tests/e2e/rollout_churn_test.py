@@ -208,6 +208,28 @@ def test_leaves_block_nothing_if_their_only_witness_has_restarted(fleet):
     assert "done: 1 member has" in run(server, "kv put web/conf 3 --wait applied --timeout 100s")
 
 
+@pytest.mark.parametrize("own_end", ["leave", "shutdown"])
+def test_members_that_shut_down_for_good_do_not_block_one_that_was_away_meanwhile(fleet, own_end):
+    (first,) = fleet.in_order(1)
+    witness, *workers, returning = [fleet.add() for _ in range(4)]
+    for one in (*workers, returning):
+        fleet.sync(one)
+    wait_until("all count each other", lambda: all(len(names_up(one)) == 4 for one in (witness, returning)))
+    returning.sync.terminate()
+    returning.sync.wait()
+    if own_end == "leave":
+        run(returning, "leave")
+    returning.end(signal.SIGTERM)
+    for one in (first, *workers):
+        one.sync.terminate()
+        one.sync.wait()
+        one.end(signal.SIGTERM)
+    run(witness, "kv put web/conf 3")
+    returning.start()
+    fleet.sync(returning)
+    wait_until("it has applied it", lambda: has(returning) == "3" and rollout(witness)["state"] == "done", 90)
+
+
 def test_a_shutdown_in_the_middle_of_a_trial_neither_halts_nor_blocks(fleet):
     first, second, third = fleet.in_order(3, soak="5s", stages="1")
     run(second, "kv put web/conf 3")

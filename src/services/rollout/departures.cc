@@ -75,7 +75,7 @@ void Departures::resume(Now now, const std::vector<RolloutParticipant>& saved) {
 }
 
 void Departures::on_back(std::string_view name) {
-  former_->ends().forget(std::string(name));
+  former_->on_back(std::string(name));
   bystanders_left_at_.erase(std::string(name));
   if (const auto found = left_at_.find(name); found != left_at_.end()) left_at_.erase(found);
 }

@@ -8,6 +8,7 @@ namespace hearsay::services::rollout {
 namespace {
 
 constexpr std::size_t kLeavesKept = 256;
+constexpr std::size_t kEndedKept = 16'384;
 
 }  // namespace
 
@@ -42,6 +43,19 @@ void FormerParticipants::forget(const std::string& name) {
   for (auto& [prefix, last_up] : by_prefix_) last_up.erase(name);
   for (auto& [prefix, last_up] : unheard_) last_up.erase(name);
   note_leave(name);
+  // Any name may make room, because a node asks again about a member that it still misses.
+  if (ended_.size() == kEndedKept && !ended_.contains(name)) ended_.erase(ended_.begin());
+  ended_.insert(name);
+}
+
+void FormerParticipants::on_back(const std::string& name) {
+  ends_.forget(name);
+  ended_.erase(name);
+}
+
+bool FormerParticipants::has_ended(const std::string& prefix, const std::string& name) const {
+  const std::optional<OrderlyEnd> told = ends_.find(prefix, name, {});
+  return ended_.contains(name) || (told && told->is_announced);
 }
 
 void FormerParticipants::note_leave(const std::string& name) {

@@ -33,6 +33,9 @@ class FormerParticipants {
   LastUp& unheard_of(const std::string& prefix) { return unheard_[prefix]; }
   // It has left or shut down, so it counts for no prefix.
   void forget(const std::string& name);
+  void on_back(const std::string& name);
+  // This node or a running witness has heard it leave or shut down, and it has not been seen since.
+  bool has_ended(const std::string& prefix, const std::string& name) const;
   // A new machine with such a name only takes its own place again.
   bool has_left_lately(const std::string& name) const;
   void note_leave(const std::string& name);
@@ -52,6 +55,7 @@ class FormerParticipants {
   std::set<std::string> resumed_;
   std::set<std::string> whole_;
   std::deque<std::string> left_lately_;
+  std::set<std::string> ended_;  // heard to leave or shut down, and not back
 };
 
 }  // namespace hearsay::services::rollout

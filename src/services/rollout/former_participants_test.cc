@@ -23,6 +23,16 @@ TEST(FormerParticipants, a_member_that_has_gone_is_forgotten_for_all_prefixes) {
   EXPECT_EQ(former.counted(kRestartedAt), (std::vector<RolloutParticipant>{{"web/", "w1", kRestartedAt}}));
 }
 
+TEST(FormerParticipants, a_member_has_ended_only_until_it_is_back) {
+  FormerParticipants former;
+  former.resume({{"web/", "w1", kRestartedAt}, {"web/", "w2", kRestartedAt}}, kRestartedAt);
+  former.forget("w2");
+  EXPECT_FALSE(former.has_ended("web/", "w1"));
+  EXPECT_TRUE(former.has_ended("web/", "w2"));
+  former.on_back("w2");
+  EXPECT_FALSE(former.has_ended("web/", "w2"));
+}
+
 TEST(FormerParticipants, a_list_that_was_cut_or_has_expired_is_not_whole) {
   FormerParticipants former;
   former.resume({{"cut/", "w1", kRestartedAt},

@@ -40,6 +40,8 @@ struct Verdict {
   Due due = Due::nothing;
   End failure{};       // for Due::halt
   std::string lost{};  // a member that this node has seen fall silent during its turn
+
+  bool lacks_members() const { return rollout.cause == Rollout::Cause::too_few_members; }
 };
 
 struct Verdicts {

@@ -1,6 +1,7 @@
 #include "services/rollout/missed_ends.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "services/rollout/own_view.h"
@@ -14,6 +15,15 @@ namespace {
 constexpr Duration kEndsPauseMin = std::chrono::milliseconds(500);
 constexpr Duration kEndsPauseMax = std::chrono::seconds(16);
 constexpr Duration kConfirmationWait = std::chrono::seconds(2);
+
+// Those that have shut down would not count. They may never return, so waiting for them is not enough.
+void add_members_missed_for_share(const Facts& facts, const Verdict& verdict, std::set<std::string>& names) {
+  if (!verdict.lacks_members()) return;
+  for (const auto* members : {&verdict.queue.counted, &verdict.queue.steady}) {
+    std::ranges::copy_if(*members, std::inserter(names, names.end()),
+                         [&](const std::string& name) { return !facts.member(name).may_be_up(); });
+  }
+}
 
 }  // namespace
 
@@ -29,6 +39,9 @@ std::set<std::string> silent_members(const Context& context, const Facts& facts,
     for (const Verdict* verdict : {&verdicts.present, &verdicts.late})
       names.insert(verdict->unconfirmed_by.begin(), verdict->unconfirmed_by.end());
   }
+  for (const Verdict* verdict : {&verdicts.present, &verdicts.late})
+    add_members_missed_for_share(facts, *verdict, names);
+  if (facts.misses_members) names.insert(facts.missed.begin(), facts.missed.end());
   const Run& run = facts.present;
   if (facts.is_present_good() || run.halt) return names;
   if (!verdicts.present.lost.empty()) names.insert(verdicts.present.lost);

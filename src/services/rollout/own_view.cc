@@ -26,10 +26,12 @@ std::vector<std::string> missed_members(const Context& context, const Facts& fac
   return names;
 }
 
-// The saved peers still have members that left while this node was down.
+// The saved peers still have members that left while this node was down. And a peer's table does not say which of
+// its suspects have shut down.
 bool has_left_unseen(const Context& context, const Facts& facts, const FormerParticipants& former,
                      const std::string& name) {
-  return is_only_saved(context, name) && former.has_left_lately(name) && !facts.former.contains(name);
+  const bool has_left = is_only_saved(context, name) && former.has_left_lately(name);
+  return (has_left || former.has_ended(facts.prefix, name)) && !facts.former.contains(name);
 }
 
 // A node that has restarted with its data directory knows whom it misses. So does a new one that lost the members

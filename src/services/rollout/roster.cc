@@ -258,7 +258,8 @@ void Roster::update_placed(const Context& context, Facts& facts) {
   const std::set<std::string> order(plan.order.begin(), plan.order.end());
   std::erase_if(placed_, [&](const std::string& name) {
     return order.contains(name) || plan.absent.contains(name) || plan.gone.contains(name) ||
-           plan.removed.contains(name) || facts.is_skipped(name) || facts.member(name).is_known();
+           plan.removed.contains(name) || facts.is_skipped(name) || facts.member(name).is_known() ||
+           former_->has_ended(facts.prefix, name);
   });
   facts.former.insert(placed_.begin(), placed_.end());
   placed_.insert(order.begin(), order.end());
@@ -268,7 +269,9 @@ void Roster::update_former(const Context& context, Facts& facts) {
   const table::MemberTable& members = context.members;
   FormerParticipants::LastUp& former = former_->of(facts.prefix);
   const auto gone = std::erase_if(former, [&](const auto& entry) {
-    return facts.is_skipped(entry.first) || has_left_or_shut_down(members, members.find(entry.first));
+    const std::string& name = entry.first;
+    return facts.is_skipped(name) || has_left_or_shut_down(members, members.find(name)) ||
+           (former_->has_ended(facts.prefix, name) && !is_seen(members, name));
   });
   facts.has_seen_one_go = facts.has_seen_one_go || gone > 0;
   former_->expire(context.now.wall);

@@ -259,6 +259,11 @@ std::vector<RolloutParticipant> Rollouts::missed_members(const Context& context)
       if (!facts.former.contains(name))
         missed.push_back({facts.prefix, name, written, RolloutParticipant::Kind::unheard});
     }
+    for (const std::string& name : facts.missed) {
+      if (!facts.former.contains(name) && !names.contains(name))
+        missed.push_back(
+            {facts.prefix, name, context.now.wall - kAbsenceCounted, RolloutParticipant::Kind::unheard});
+    }
   }
   return missed;
 }
@@ -266,11 +271,12 @@ std::vector<RolloutParticipant> Rollouts::missed_members(const Context& context)
 void Rollouts::ask_for_departures(Context& context) {
   const auto misses_former = [](const auto& entry) {
     const Facts& tracked = entry.second.facts();
-    const bool blocks_late_turns = entry.second.verdicts().late.rollout.cause == Rollout::Cause::too_few_members;
+    const Verdicts& verdicts = entry.second.verdicts();
+    const bool lacks_members = verdicts.present.lacks_members() || verdicts.late.lacks_members();
     // The only node that may write the plan does not add a member whose leave it knows of.
-    const bool awaits_revision = tracked.present.plan && entry.second.verdicts().present.due == Verdict::Due::plan;
-    return ((tracked.misses_members || blocks_late_turns || awaits_revision) && !tracked.former.empty()) ||
-           !tracked.own_unheard.empty() || !entry.second.verdicts().present.queue.missed_bystanders.empty();
+    const bool awaits_revision = tracked.present.plan && verdicts.present.due == Verdict::Due::plan;
+    return ((lacks_members || awaits_revision) && !tracked.former.empty()) || tracked.misses_members ||
+           !tracked.own_unheard.empty() || !verdicts.present.queue.missed_bystanders.empty();
   };
   if (std::ranges::none_of(trackers_, misses_former)) return departures_.stop_asking();
   const std::vector<RolloutParticipant> missed = missed_members(context);
