@@ -60,7 +60,10 @@ class StagedVersions final : public Feature {
   // The machine shuts down. On every second one, the sync's last step comes too late for its agent.
   void on_handing_over(Place place) override {
     if (!is_used_) return;
-    if (is_leaving_alone(place)) has_leave_failed_ = true;
+    if (is_ending_alone(place)) {
+      has_cluster_stopped_ = true;
+      if (is_told_to_leave(place)) has_leave_failed_ = true;
+    }
     auto& sync = machines_.at(place).sync;
     if (!is_set_up(place)) sync.reset();  // it has never run, so it saves nothing
     if (!sync) return;
@@ -118,7 +121,7 @@ class StagedVersions final : public Feature {
   // Once the faults are over, an operator looks after what accidents have stopped.
   void each_second() override {
     if (!is_used_ || agents_.clock() < agents_.plan().duration) return;
-    if (has_only_orderly_churn(agents_.plan()) && !has_leave_failed_) return;
+    if (!may_need_operator()) return;
     if (++seconds_ % kOperatorPauseSeconds != 0) return;
     for (std::size_t tries = 0; tries < agents_.cluster().size(); ++tries) {
       operator_at_ = (operator_at_ + 1) % agents_.cluster().size();
@@ -154,16 +157,27 @@ class StagedVersions final : public Feature {
   bool has_sync(Place place) const { return place % 2 == 0 || place / 2 >= agents_.plan().without_sync; }
   bool is_member(Place place) const { return agents_.runs(place) && !agents_.node(place).info().has_left; }
 
-  // Even if a member starts in time to hear of the leave, nobody knows how this one's trial has ended.
-  bool is_leaving_alone(Place place) const {
-    const auto is_its_leave = [&](const Fault& fault) {
+  // While no agent ran, those that had shut down may have started behind a partition. So if they stay away, the
+  // others cannot tell that they have gone.
+  bool may_need_operator() const {
+    const ClusterPlan& plan = agents_.plan();
+    return !has_only_orderly_churn(plan) || has_leave_failed_ ||
+           (has_cluster_stopped_ && std::ranges::any_of(plan.faults, is_for_ever));
+  }
+
+  bool is_told_to_leave(Place place) const {
+    return std::ranges::any_of(agents_.plan().faults, [&](const Fault& fault) {
       return fault.what == Fault::What::leave && fault.place == place && fault.at == agents_.clock();
-    };
+    });
+  }
+
+  // Even if a member starts in time to hear of the end, nobody knows how this one's trial has ended.
+  bool is_ending_alone(Place place) const {
     // A member that runs may have restarted, and not yet have found this one.
     const auto can_hear_it = [&](const auto& entry) {
       return is_member(entry.first) && agents_.node(entry.first).member(name_of(place));
     };
-    return std::ranges::any_of(agents_.plan().faults, is_its_leave) && std::ranges::none_of(machines_, can_hear_it);
+    return std::ranges::none_of(machines_, can_hear_it);
   }
 
   // Null: this node has none.
@@ -286,6 +300,7 @@ class StagedVersions final : public Feature {
   std::map<Place, RolledMachine> machines_;
   std::set<std::tuple<Place, std::string, std::string>> skipped_;  // where, in which version, and whom
   bool has_leave_failed_ = false;
+  bool has_cluster_stopped_ = false;
   unsigned seconds_ = 0;
   Place operator_at_ = 0;
 };

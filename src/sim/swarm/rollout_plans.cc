@@ -145,4 +145,14 @@ ClusterPlan with_autoscaled_fleet(base::Rng rng, ClusterPlan plan) {
   return plan;
 }
 
+ClusterPlan with_final_shutdowns(ClusterPlan plan) {
+  if (base::Rng(plan.seed).fork("final shutdowns").chance(0.5)) return plan;
+  base::Rng rng = base::Rng(plan.seed).fork("scale-in");
+  for (Fault& fault : plan.faults) {
+    const bool is_deployer = plan.one_deployer && fault.place == 0;
+    if (fault.what == Fault::What::stop && !is_deployer && rng.chance(0.6)) fault.lasts = {};
+  }
+  return plan;
+}
+
 }  // namespace hearsay::sim

@@ -19,5 +19,7 @@ ClusterPlan with_rack_restarting_in_turn(base::Rng rng, ClusterPlan plan);
 // Machines shut down, leave and come while versions are written, and some fleets are scaled to zero. Most of these
 // plans have no accident, so no operator helps, and no good version may be halted.
 ClusterPlan with_autoscaled_fleet(base::Rng rng, ClusterPlan plan);
+// In half of the plans, most machines that shut down never return. Otherwise a wait for them would end by itself.
+ClusterPlan with_final_shutdowns(ClusterPlan plan);
 
 }  // namespace hearsay::sim

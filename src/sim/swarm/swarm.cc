@@ -339,7 +339,7 @@ ClusterPlan all_swarm_plan(std::uint64_t seed) {
   return plan;
 }
 
-ClusterPlan rollout_swarm_plan(std::uint64_t seed) {
+ClusterPlan returning_fleet_plan(std::uint64_t seed) {
   base::Rng rng = base::Rng(seed).fork("fleet");
   ClusterPlan plan;
   plan.seed = seed;
@@ -347,6 +347,8 @@ ClusterPlan rollout_swarm_plan(std::uint64_t seed) {
   choose_agents_and_network(rng, plan);
   return with_autoscaled_fleet(rng, plan);
 }
+
+ClusterPlan rollout_swarm_plan(std::uint64_t seed) { return with_final_shutdowns(returning_fleet_plan(seed)); }
 
 ClusterPlan swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, false); }
 ClusterPlan kv_swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, true); }

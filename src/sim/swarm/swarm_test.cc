@@ -135,6 +135,22 @@ TEST(Swarm, seeds_of_autoscaled_fleets_that_once_failed_do_not_fail_again) {
       {543276, "the checker overlooked the second soak of a member that was barred, and had kept the version"},
   };
   for (const auto& [seed, why] : kFound) {
+    for (const auto& what : judge(returning_fleet_plan(seed)).wrong)
+      ADD_FAILURE() << "seed " << seed << ": " << what << ": " << why;
+  }
+}
+
+TEST(Swarm, seeds_of_fleets_with_final_shutdowns_that_once_failed_do_not_fail_again) {
+  constexpr std::pair<std::uint64_t, const char*> kFound[] = {
+      {10001401, "a restarted member kept counting one from an earlier plan, whose shutdown a witness had heard"},
+      {10006762, "the same with a tagged file"},
+      {10007410, "a late member waited for members that had shut down while it was away"},
+      {10003126, "a member that returned took suspects in its peer's table for a cut, but they had shut down"},
+      {10005450, "the same"},
+      {10006597, "the same with a tagged file"},
+      {10009758, "an agent missed half of its cluster since its start, and did not ask whether that had shut down"},
+  };
+  for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
       ADD_FAILURE() << "seed " << seed << ": " << what << ": " << why;
   }
