@@ -95,6 +95,8 @@ class MembershipProtocol {
   virtual void exchange_tables(Context& /*context*/, MemberId /*peer*/) {}
   virtual void on_zone_changed(Context& /*context*/) {}
   virtual void leave(Context& context, CommandId id) = 0;
+  // The process is about to end without a leave.
+  virtual void on_shutdown(Context& /*context*/) {}
   // Publishes other tags. Errors: wrong_state; then nothing has changed.
   virtual Result<void> set_meta(Context& context, Bytes meta) = 0;
   virtual void manage_keys(Context& context, const hearsay::ManageKeys& command) = 0;

@@ -55,6 +55,7 @@ void Router::command(Context& context, const hearsay::Join& join) {
 void Router::command(Context& context, const hearsay::Leave& leave) { protocol_->leave(context, leave.id); }
 
 void Router::command(Context& context, const hearsay::Goodbye& goodbye) {
+  protocol_->on_shutdown(context);
   crash_->say_goodbye(context);
   out_.notify({context.now, CommandDone{goodbye.id, 0, {}}});
 }

@@ -24,6 +24,7 @@
 #include "membership/swim/announcements.h"
 #include "membership/swim/correct.h"
 #include "membership/swim/gossip_round.h"
+#include "membership/swim/introductions.h"
 #include "membership/swim/local_health.h"
 #include "membership/swim/newcomer_check.h"
 #include "membership/swim/probe.h"
@@ -76,6 +77,7 @@ class SwimProtocol final : public MembershipProtocol {
     leave_.on_command(context, id);
     probe_.hurry(context);  // an ack shows that somebody hears us
   }
+  void on_shutdown(Context& context) override { swim::introduce_newcomers(context); }
   Result<void> set_meta(Context& context, Bytes meta) override {
     return refute_.set_meta(context, std::move(meta));
   }

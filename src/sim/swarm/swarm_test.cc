@@ -149,6 +149,8 @@ TEST(Swarm, seeds_of_fleets_with_final_shutdowns_that_once_failed_do_not_fail_ag
       {10005450, "the same"},
       {10006597, "the same with a tagged file"},
       {10009758, "an agent missed half of its cluster since its start, and did not ask whether that had shut down"},
+      {707299,
+       "a seed shut down just after two joins, and the last old member ended without knowing the newcomers"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
