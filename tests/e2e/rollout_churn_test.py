@@ -230,6 +230,17 @@ def test_members_that_shut_down_for_good_do_not_block_one_that_was_away_meanwhil
     wait_until("it has applied it", lambda: has(returning) == "3" and rollout(witness)["state"] == "done", 90)
 
 
+def test_the_last_member_is_not_cut_off_when_an_agent_that_has_shut_down_is_declared_failed(fleet):
+    (worker,) = fleet.in_order(1, "--set", "crash.pause_max=10s", soak="25s")
+    other = fleet.add()
+    wait_until("it counts the worker", lambda: worker.name in names_up(other))
+    run(worker, "kv put web/conf 3")
+    wait_until("it soaks", lambda: rollout(worker)["members"][0]["state"] == "soaking")
+    other.end(signal.SIGTERM)
+    assert "done: 1 member has" in run(worker, "rollout status web --wait")
+    worker.says(f"failed {other.name}")
+
+
 def test_a_shutdown_in_the_middle_of_a_trial_neither_halts_nor_blocks(fleet):
     first, second, third = fleet.in_order(3, soak="5s", stages="1")
     run(second, "kv put web/conf 3")

@@ -48,7 +48,8 @@ class BystanderSearch {
     if (facts_.member(name).is_reporting) return Bystander::State::gone;
     const MemberId id = members_.find(name);
     if (!id.valid() || (!is_seen(members_, id) && is_only_saved(context_, name))) return state_of_unmet(name);
-    if (has_left_or_shut_down(members_, id)) return Bystander::State::gone;
+    if (has_left_or_shut_down(members_, id) || has_shut_down(members_, id, facts_, former_))
+      return Bystander::State::gone;
     if (!is_seen(members_, id)) return Bystander::State::down;
     const Duration known_for = context_.now.steady - members_.row(id).status_since;
     // Every agent publishes its release. An embedded node that publishes nothing cannot show that it has kept

@@ -231,7 +231,7 @@ void find_unheard_members(const Context& context, const FormerParticipants& form
 
 // The last member that this node had contact with has left or shut down. So the network still worked after the
 // others had fallen silent.
-bool was_left_alone(const Context& context, const Facts& facts) {
+bool was_left_alone(const Context& context, const Facts& facts, const FormerParticipants& former) {
   Duration since_departure = Duration::max();
   Duration since_loss = Duration::max();
   const auto note = [&](bool is_orderly, Duration ago) {
@@ -251,7 +251,7 @@ bool was_left_alone(const Context& context, const Facts& facts) {
     const std::string name(members.name(id));
     if (is_seen(members, id) || is_only_saved(context, name) || is_followed(facts.member(name))) continue;
     // A member that has shut down is declared failed much later, so its time says nothing.
-    if (members.has_said_farewell(id)) continue;
+    if (has_shut_down(members, id, facts, former)) continue;
     const bool has_left = table::is_leaving_or_left(row) && !is_only_forgotten(members, id);
     // One that this node has never heard may have shut down before this node came, which a join does not reveal.
     const bool is_lost_unheard = !has_left && row.last_contact == Time{};
@@ -272,7 +272,7 @@ bool may_have_lost_writer(const Context& context, const Facts& facts, MemberId w
 }
 
 // Compares the members that this node still sees with those that it has lost in the same incident.
-void weigh_losses(const Context& context, Facts& facts) {
+void weigh_losses(const Context& context, const FormerParticipants& former, Facts& facts) {
   Duration incident = kSameIncident;
   const std::string trial = facts.shown().trial();
   for (const auto& [name, member] : facts.members) {
@@ -290,7 +290,7 @@ void weigh_losses(const Context& context, Facts& facts) {
     const table::Row& row = members.row(id);
     if (is_seen(members, id)) {
       ++seen;
-    } else if (!table::is_leaving_or_left(row) && !members.has_said_farewell(id) &&
+    } else if (!table::is_leaving_or_left(row) && !has_shut_down(members, id, facts, former) &&
                context.now.steady - row.status_since < incident &&
                !facts.members.contains(std::string(members.name(id)))) {
       ++lost;
@@ -301,7 +301,7 @@ void weigh_losses(const Context& context, Facts& facts) {
   facts.may_have_lost_writer = may_have_lost_writer(context, facts, writer);
   facts.is_in_minority = lost > seen;
   facts.is_alone = members.up() <= 1;
-  facts.is_cut_off = lost > 0 && facts.is_alone && !was_left_alone(context, facts);
+  facts.is_cut_off = lost > 0 && facts.is_alone && !was_left_alone(context, facts, former);
 }
 
 }  // namespace
@@ -315,6 +315,13 @@ bool is_seen(const table::MemberTable& members, MemberId id) {
 bool is_seen(const table::MemberTable& members, const std::string& name) {
   const MemberId id = members.find(name);
   return id.valid() && is_seen(members, id);
+}
+
+bool has_shut_down(const table::MemberTable& members, MemberId id, const Facts& facts,
+                   const FormerParticipants& former) {
+  if (members.has_said_farewell(id)) return true;
+  return members.row(id).verdict == table::Verdict::dead &&
+         former.has_ended(facts.prefix, std::string(members.name(id)));
 }
 
 bool is_only_saved(const Context& context, const std::string& name) {
@@ -349,7 +356,7 @@ void OwnView::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
 }
 
 void OwnView::refresh(const Context& context, Facts& facts) {
-  weigh_losses(context, facts);
+  weigh_losses(context, *former_, facts);
   judge_knowledge_of_fleet(context, facts);
   find_unheard_members(context, *former_, facts);
   // When a partition ends, the members are back before their reports. A plan would then have only this node.

@@ -16,6 +16,9 @@ bool is_seen(const table::MemberTable& members, const std::string& name);
 // The table has this member from the peers that this node has saved, and nobody has said more about it.
 // REQUIRES: the table has it.
 bool is_only_saved(const Context& context, const std::string& name);
+// Unlike the table, this still knows of a farewell after the member has been declared failed.
+bool has_shut_down(const table::MemberTable& members, MemberId id, const Facts& facts,
+                   const FormerParticipants& former);
 
 Duration uptime_of(const Context& context);
 
