@@ -36,6 +36,17 @@ wire::RolloutDepartures request_for(const std::vector<RolloutParticipant>& misse
   return request;
 }
 
+// A saved member has no incarnation. And the first table has suspects, but does not say which of them have shut
+// down.
+bool has_been_up_in_this_run(const table::MemberTable& members, std::string_view name) {
+  const MemberId id = members.find(name);
+  if (!id.valid() || members.row(id).incarnation == 0) return false;
+  const table::Row& row = members.row(id);
+  const bool came_as_suspect = row.verdict == table::Verdict::suspect && row.last_contact == Time{} &&
+                               row.verdict_since == members.arrival().joined_at;
+  return !came_as_suspect;
+}
+
 }  // namespace
 
 void Departures::on_left(Time now, const std::string& name) {
@@ -113,8 +124,7 @@ void Departures::on_hand_over(const Context& context, const wire::RolloutHandOve
   for (const auto& [name, seconds] : message.departures.members) {
     const Duration ago = std::chrono::seconds(seconds);
     // The sender may have missed a return. So its word counts only where this node has no news of its own.
-    const MemberId id = context.members.find(name);
-    const bool has_own_news = left_at_.contains(name) || (id.valid() && context.members.row(id).incarnation != 0);
+    const bool has_own_news = left_at_.contains(name) || has_been_up_in_this_run(context.members, name);
     const auto former = last_up.find(name);
     const bool was_up_later = former != last_up.end() && ago > leave_age_max(former->second, context.now.wall);
     if (!has_own_news && !was_up_later && ago <= kAbsenceCounted)

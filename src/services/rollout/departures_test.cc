@@ -71,5 +71,16 @@ TEST_F(DeparturesTest, a_hand_over_counts_only_for_members_of_which_this_node_ha
   EXPECT_EQ(departures.latest(steady).members.size(), 2u);
 }
 
+TEST_F(DeparturesTest, a_hand_over_explains_the_suspects_of_the_first_table_but_no_later_ones) {
+  for (std::uint8_t last = 2; last <= 4; ++last) add(last);
+  submit(table::SuspectClaim{"n3", {1}, "n2"});
+  table->arrival().joined_at = steady;
+  steady += std::chrono::seconds(1);
+  submit(table::SuspectClaim{"n4", {1}, "n2"});
+  departures.on_hand_over(context(), {"n2", false, {{{"n3", 5}, {"n4", 5}}}});
+  EXPECT_EQ(confirmed("n3", 5), 1u);
+  EXPECT_EQ(confirmed("n4", 2000), 0u) << "it has been up since";
+}
+
 }  // namespace
 }  // namespace hearsay::services::rollout

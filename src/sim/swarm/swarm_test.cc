@@ -151,6 +151,8 @@ TEST(Swarm, seeds_of_fleets_with_final_shutdowns_that_once_failed_do_not_fail_ag
       {10009758, "an agent missed half of its cluster since its start, and did not ask whether that had shut down"},
       {707299,
        "a seed shut down just after two joins, and the last old member ended without knowing the newcomers"},
+      {737404, "the last member took an agent that had shut down for lost, once it had declared that one failed"},
+      {736873, "a restarted witness ignored a handed-over shutdown, because its first table had that suspect"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
