@@ -31,7 +31,7 @@ void HandOver::begin(const Context& context, CommandId id, const HandOverRollout
 
 void HandOver::on_new_member(const Context& context) {
   if (are_records_spreading_) due_ = context.now.steady;
-  if (!std::exchange(has_ended_unheard_, false)) return;
+  if (!std::exchange(lacks_witnesses_, false)) return;
   deadline_ = std::min(deadline_, context.after(HandOverRollouts{}.timeout));
   due_ = context.now.steady;
 }
@@ -86,9 +86,9 @@ HandOver::Next HandOver::finish(Context& context) {
   }
   for (const CommandId command : commands_)
     if_unheard_ ? refuse(context, command, *if_unheard_) : done<HandOverRollouts>(context, command, {});
-  const bool is_unheard = confirmed_ == 0;
+  const bool lacks_witnesses = confirmed_ < kWitnessesAsked;
   *this = {};
-  has_ended_unheard_ = is_unheard;
+  lacks_witnesses_ = lacks_witnesses;
   return Next::nothing;
 }
 

@@ -27,8 +27,8 @@ class HandOver {
   // `if_unheard`: how the command ends if no member that keeps running answers.
   void begin(const component::Context& context, CommandId id, const HandOverRollouts& command,
              std::optional<Error> if_unheard);
-  // A member has appeared or returned. If nobody has confirmed the last hand-over, it begins again, without a
-  // command.
+  // A member has appeared or returned. If too few have confirmed the last hand-over, it begins again, without a
+  // command, because those may have restarted since.
   void on_new_member(const component::Context& context);
   // Sends the message to the next of these members, or ends the commands. Call it at next_deadline().
   Next proceed(component::Context& context, const Witnesses& witnesses, ByteView message);
@@ -47,8 +47,8 @@ class HandOver {
   std::size_t confirmed_ = 0;
   bool was_declined_ = false;
   bool are_records_spreading_ = false;  // since Next::write_records
-  bool has_ended_unheard_ = false;
-  Time asked_at_{};  // the last member
+  bool lacks_witnesses_ = false;        // after the last hand-over
+  Time asked_at_{};                     // the last member
   Time due_ = kNever;
   Time deadline_ = kNever;
 };

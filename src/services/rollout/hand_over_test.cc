@@ -75,13 +75,19 @@ TEST_F(RolloutHandOverTest, behind_a_cut_it_tries_further_members_and_fails_at_i
   EXPECT_EQ(steady - began, HandOverRollouts{}.timeout);
 }
 
-TEST_F(RolloutHandOverTest, it_is_repeated_for_a_new_member_only_until_somebody_has_confirmed_it) {
+TEST_F(RolloutHandOverTest, it_is_repeated_for_a_new_member_only_until_three_have_confirmed_it) {
   witnesses.members.clear();
   proceed();
   ASSERT_TRUE(end.value().error);
   witnesses.members = {add(61).member};
   hand_over.on_new_member(context());
   hand_over.on_answer(context(), proceed().at(0), true);
+  proceed();
+  witnesses.members.insert(witnesses.members.end(), {add(62).member, add(63).member});
+  hand_over.on_new_member(context());
+  const std::vector<StreamId> streams = proceed();
+  ASSERT_EQ(streams.size(), 3u);
+  for (const StreamId stream : streams) hand_over.on_answer(context(), stream, true);
   proceed();
   hand_over.on_new_member(context());
   EXPECT_EQ(hand_over.next_deadline(), kNever);
