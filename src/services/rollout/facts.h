@@ -121,6 +121,9 @@ struct Facts {
   bool has_census = false;            // a participant that knows the fleet has listed it (census.h)
   bool has_met_old_member = false;    // one that knows the fleet, with or without a sync
   bool has_seen_one_go = false;       // some participant has stopped counting during this run
+  // It lacked members until a moment ago. The word of others on who has gone may have arrived before their record
+  // of a halt.
+  bool awaits_records = false;
   // The present version has no plan here, and is older than this node's run. So members that were left alone may
   // have tried it, and died of it.
   bool awaits_reports = false;         // some members may yet turn out to be such ones

@@ -42,6 +42,7 @@ struct Verdict {
   std::string lost{};  // a member that this node has seen fall silent during its turn
 
   bool lacks_members() const { return rollout.cause == Rollout::Cause::too_few_members; }
+  bool may_lack_records() const { return lacks_members() || !queue.missed_bystanders.empty(); }
 };
 
 struct Verdicts {

@@ -171,4 +171,11 @@ TEST_F(RolloutAfterRestart, only_a_majority_that_has_not_restarted_shows_that_th
   EXPECT_EQ(revise_plan(facts).order.front(), "b");
 }
 
+TEST_F(RolloutAfterRestart, nobody_begins_while_the_record_of_a_halt_may_be_on_its_way) {
+  facts.awaits_records = true;
+  EXPECT_EQ(allowed(), "");
+  facts.awaits_records = false;
+  EXPECT_EQ(allowed(), "a");
+}
+
 }  // namespace hearsay::services::rollout::test

@@ -106,7 +106,8 @@ class Tracker {
   bool has_read_values_ = false;
   Time version_since_{};
   Time records_since_{};
-  std::string duty_;  // identifies the record that is due
+  Time records_due_{};  // see Facts::awaits_records
+  std::string duty_;    // identifies the record that is due
   Time duty_since_{};
   Time next_write_{};
   std::string told_;
