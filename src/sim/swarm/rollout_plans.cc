@@ -145,6 +145,13 @@ ClusterPlan with_autoscaled_fleet(base::Rng rng, ClusterPlan plan) {
   return plan;
 }
 
+ClusterPlan with_early_verdicts(ClusterPlan plan) {
+  base::Rng rng = base::Rng(plan.seed).fork("pause");
+  const Duration pause = seconds(2 + rng.bounded(5));
+  if (rng.chance(0.5)) plan.config.crash.pause_max = pause;
+  return plan;
+}
+
 ClusterPlan with_final_shutdowns(ClusterPlan plan) {
   if (base::Rng(plan.seed).fork("final shutdowns").chance(0.5)) return plan;
   base::Rng rng = base::Rng(plan.seed).fork("scale-in");

@@ -348,7 +348,9 @@ ClusterPlan returning_fleet_plan(std::uint64_t seed) {
   return with_autoscaled_fleet(rng, plan);
 }
 
-ClusterPlan rollout_swarm_plan(std::uint64_t seed) { return with_final_shutdowns(returning_fleet_plan(seed)); }
+ClusterPlan rollout_swarm_plan(std::uint64_t seed) {
+  return with_early_verdicts(with_final_shutdowns(returning_fleet_plan(seed)));
+}
 
 ClusterPlan swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, false); }
 ClusterPlan kv_swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, true); }

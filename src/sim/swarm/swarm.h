@@ -20,7 +20,7 @@ ClusterPlan with_zones(ClusterPlan plan);
 ClusterPlan all_swarm_plan(std::uint64_t seed);
 // Only one kind of those plans: versions are rolled out while machines come and go.
 ClusterPlan rollout_swarm_plan(std::uint64_t seed);
-// The same, but every machine that shuts down returns.
+// The same, but every machine that shuts down returns, and has the usual time for that.
 ClusterPlan returning_fleet_plan(std::uint64_t seed);
 
 // The longest time that this cluster may need after the last fault until all nodes agree.

@@ -4,7 +4,10 @@
 
 #include <cstdlib>
 #include <set>
+#include <tuple>
 #include <utility>
+
+#include "sim/swarm/rollout_plans.h"
 
 namespace hearsay::sim {
 namespace {
@@ -155,8 +158,20 @@ TEST(Swarm, seeds_of_fleets_with_final_shutdowns_that_once_failed_do_not_fail_ag
       {736873, "a restarted witness ignored a handed-over shutdown, because its first table had that suspect"},
   };
   for (const auto& [seed, why] : kFound) {
-    for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
+    for (const auto& what : judge(with_final_shutdowns(returning_fleet_plan(seed))).wrong)
       ADD_FAILURE() << "seed " << seed << ": " << what << ": " << why;
+  }
+}
+
+TEST(Swarm, seeds_of_fleets_with_early_verdicts_that_once_failed_do_not_fail_again) {
+  constexpr std::tuple<std::uint64_t, int, const char*> kFound[] = {
+      {11001264, 6, "members learned that the agent they awaited had left, and began before the halt arrived"},
+      {11000624, 4, "the only witness of a leave restarted during it, and the leaver told nobody else"},
+  };
+  for (const auto& [seed, pause_seconds, why] : kFound) {
+    ClusterPlan plan = rollout_swarm_plan(seed);
+    plan.config.crash.pause_max = std::chrono::seconds(pause_seconds);
+    for (const auto& what : judge(plan).wrong) ADD_FAILURE() << "seed " << seed << ": " << what << ": " << why;
   }
 }
 
