@@ -124,6 +124,7 @@ struct Facts {
   // It lacked members until a moment ago. The word of others on who has gone may have arrived before their record
   // of a halt.
   bool awaits_records = false;
+  bool awaits_late_records = false;  // the same for the turns of late members
   // The present version has no plan here, and is older than this node's run. So members that were left alone may
   // have tried it, and died of it.
   bool awaits_reports = false;         // some members may yet turn out to be such ones

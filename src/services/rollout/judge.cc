@@ -251,7 +251,7 @@ class Judge {
       const bool is_in_other_run = member.is_up() && member.report.trial != trial_;
       return !member.is_known() || ((member.presence == Presence::unsure || is_in_other_run) && is_watched(member));
     });
-    const bool may_be_halted = facts_.awaits_records && queue_.begun == 0;
+    const bool may_be_halted = (is_late_ ? facts_.awaits_late_records : facts_.awaits_records) && queue_.begun == 0;
     if (run_.orders.is_at_once || (has_share && !is_in_doubt && !may_be_halted))
       verdict_.may_begin = {queue_.order.begin(), open_end};
     // A member beyond the stage may already have its confirmations, and the others may not see it.

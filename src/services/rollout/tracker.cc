@@ -204,9 +204,10 @@ void Tracker::judge_again(const Context& context) {
   find_bystanders(
       context, former_, [&](const std::string& member) { return life_of(context, member); }, facts_);
   facts_.awaits_records = context.now.steady < records_due_;
+  facts_.awaits_late_records = context.now.steady < late_records_due_;
   verdicts_ = judge(facts_);
-  if (verdicts_.present.may_lack_records() || verdicts_.late.may_lack_records())
-    records_due_ = context.after(kRecordsWait);
+  if (verdicts_.present.may_lack_records()) records_due_ = context.after(kRecordsWait);
+  if (verdicts_.late.may_lack_records()) late_records_due_ = context.after(kRecordsWait);
   // Two members that wrote the copy at once may have left a mixture.
   if (facts_.is_present_good() && facts_.blocked_by == Rollout::Cause::none) {
     if (std::exchange(has_new_copy_, false)) copy_version_ = ledger.good().version();

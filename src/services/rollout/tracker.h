@@ -107,7 +107,8 @@ class Tracker {
   Time version_since_{};
   Time records_since_{};
   Time records_due_{};  // see Facts::awaits_records
-  std::string duty_;    // identifies the record that is due
+  Time late_records_due_{};
+  std::string duty_;  // identifies the record that is due
   Time duty_since_{};
   Time next_write_{};
   std::string told_;

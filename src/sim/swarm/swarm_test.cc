@@ -167,6 +167,7 @@ TEST(Swarm, seeds_of_fleets_with_early_verdicts_that_once_failed_do_not_fail_aga
   constexpr std::tuple<std::uint64_t, int, const char*> kFound[] = {
       {11001264, 6, "members learned that the agent they awaited had left, and began before the halt arrived"},
       {11000624, 4, "the only witness of a leave restarted during it, and the leaver told nobody else"},
+      {752708, 30, "late members lacked their share, and that kept the next version waiting for records"},
   };
   for (const auto& [seed, pause_seconds, why] : kFound) {
     ClusterPlan plan = rollout_swarm_plan(seed);
