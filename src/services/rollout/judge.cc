@@ -175,8 +175,11 @@ class Judge {
   std::optional<End> find_lost_member() {
     std::set<std::string> named_by_others;
     for (const auto& [name, witness] : facts_.members) {
-      // A witness that is down cannot take its word back, so it counts only for a member without a report.
-      const bool is_believed = witness.is_up() || !facts_.member(witness.report.lost).is_known();
+      // A witness that is down cannot take its word back. So it counts only for a member without a report, or for
+      // one that has not been up since the witness ended.
+      const Participant& lost = facts_.member(witness.report.lost);
+      const bool is_still_true = witness.has_departed() && lost.absent_for > witness.absent_for;
+      const bool is_believed = witness.is_up() || !lost.is_known() || is_still_true;
       if (!is_late_ && is_believed && witness.report.witnessed_trial() == trial_)
         named_by_others.insert(witness.report.lost);
     }
