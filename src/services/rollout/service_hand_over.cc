@@ -166,6 +166,9 @@ bool Rollouts::on_hand_over(Context& context, const Origin& origin, ByteView bod
     return false;
   }
   former_.expire(context.now.wall);
+  // The witnesses of this node's own hand-over lack these ends. Only the first message counts, or two members that
+  // end would answer each other for ever.
+  if (life_ != Life::running && !departures_.has_left(sender)) hand_over_.on_new_member(context);
   departures_.on_hand_over(context, *message);
   for (const auto& ends : message->prefixes) take_over_ends(context, sender, ends);
   for (auto& [key, tracker] : trackers_) tracker.note_change(context);
