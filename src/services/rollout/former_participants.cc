@@ -58,6 +58,11 @@ bool FormerParticipants::has_ended(const std::string& prefix, const std::string&
   return ended_.contains(name) || (told && told->is_announced);
 }
 
+bool FormerParticipants::was_told_of_shutdown(const std::string& prefix, const std::string& name) const {
+  const std::optional<OrderlyEnd> told = ends_.find(prefix, name, {});
+  return told && told->is_announced && !told->has_left;
+}
+
 void FormerParticipants::note_leave(const std::string& name) {
   if (!has_left_lately(name)) left_lately_.push_back(name);
   if (left_lately_.size() > kLeavesKept) left_lately_.pop_front();

@@ -36,6 +36,8 @@ class FormerParticipants {
   void on_back(const std::string& name);
   // This node or a running witness has heard it leave or shut down, and it has not been seen since.
   bool has_ended(const std::string& prefix, const std::string& name) const;
+  // Unlike a leave, that is never saved. So its witness has kept running, and has not seen the member return.
+  bool was_told_of_shutdown(const std::string& prefix, const std::string& name) const;
   // A new machine with such a name only takes its own place again.
   bool has_left_lately(const std::string& name) const;
   void note_leave(const std::string& name);

@@ -42,6 +42,7 @@ std::set<std::string> silent_members(const Context& context, const Facts& facts,
   for (const Verdict* verdict : {&verdicts.present, &verdicts.late})
     add_members_missed_for_share(facts, *verdict, names);
   if (facts.misses_members) names.insert(facts.missed.begin(), facts.missed.end());
+  names.insert(facts.own_unheard.begin(), facts.own_unheard.end());
   const Run& run = facts.present;
   if (facts.is_present_good() || run.halt) return names;
   if (!verdicts.present.lost.empty()) names.insert(verdicts.present.lost);

@@ -130,7 +130,8 @@ bool may_await_plan(const Context& context, const Facts& facts) {
 
 // A running member has heard it leave or shut down, and so has its records.
 bool has_handed_over(const Facts& facts, const FormerParticipants& former, const std::string& name) {
-  return former.has_left_lately(name) && !facts.former.contains(name);
+  return (former.has_left_lately(name) || former.was_told_of_shutdown(facts.prefix, name)) &&
+         !facts.former.contains(name);
 }
 
 // Any member may write the plan, so it is not enough that the one with a doubt waits.

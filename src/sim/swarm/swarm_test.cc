@@ -168,6 +168,9 @@ TEST(Swarm, seeds_of_fleets_with_early_verdicts_that_once_failed_do_not_fail_aga
       {11001264, 6, "members learned that the agent they awaited had left, and began before the halt arrived"},
       {11000624, 4, "the only witness of a leave restarted during it, and the leaver told nobody else"},
       {752708, 30, "late members lacked their share, and that kept the next version waiting for records"},
+      {759284, 6, "the only witness of a member's death shut down before the halt was recorded"},
+      {757928, 30, "a restarted member waited for one whose shutdown before the write a running agent had heard"},
+      {757287, 30, "two members left at once, and the one that knew the last member did not pass the other end on"},
   };
   for (const auto& [seed, pause_seconds, why] : kFound) {
     ClusterPlan plan = rollout_swarm_plan(seed);
