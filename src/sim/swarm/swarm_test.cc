@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "hearsay/rollouts.h"
 #include "sim/swarm/rollout_plans.h"
 
 namespace hearsay::sim {
