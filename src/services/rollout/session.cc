@@ -51,8 +51,10 @@ bool is_prepared_for(const StepRollout& step, const Facts& facts, const std::str
 
 // A member that was away during the stages no longer finds the version before this one in the cluster. So only its
 // own files show that the changes are for other members.
-bool is_late_turn_without_change(const Report& report, const StepRollout& step) {
-  const bool had_other_version = step.keeps_fallback && report.interruptions == 0 &&
+// After an interruption, it may still have had the files of this version.
+bool is_late_turn_without_change(const Report& report, const StepRollout& step,
+                                 std::uint32_t undone_interruptions) {
+  const bool had_other_version = step.keeps_fallback && report.interruptions == undone_interruptions &&
                                  report.fallback != report.tried && report.fallback != kLocalVersion;
   return report.is_late && !report.is_new && had_other_version && step.is_unchanged;
 }
@@ -310,7 +312,7 @@ void Session::watch(const Input& in) {
     return fail_trial(report_, "it lost all other members after it had applied the version");
   had_contact_ = !in.facts.is_cut_off;
   move(in, Event::applied);
-  if (is_late_turn_without_change(report_, step)) report_.excluded = report_.tried;
+  if (is_late_turn_without_change(report_, step, undone_interruptions_)) report_.excluded = report_.tried;
   // A member that has never passed with its files must still show that they work.
   const bool is_untouched = step.is_unchanged && report_.excluded == report_.tried && !report_.is_unproven;
   is_untouched ? move(in, Event::soaked) : watch_health(in);
@@ -473,6 +475,7 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
   move(in, Event::confirmed);
   CHECK(report_.phase == Phase::applying);
   report_.tried = run.version;
+  undone_interruptions_ = report_.has == report_.fallback ? report_.interruptions : 0;
   had_planned_turn_ = &run == &in.facts.present;
   was_healthy_ = step.unhealthy.empty();
   had_contact_ = !in.facts.is_cut_off;

@@ -109,6 +109,7 @@ class Session {
   Time failing_since_ = kNever;             // a new member's commands
   bool was_excluded_while_behind_ = false;  // so that version changes its files all the same
   bool had_planned_turn_ = false;           // its last one, as opposed to a turn among the late members
+  std::uint32_t undone_interruptions_ = 0;  // it had gone back from these when its turn began
   std::optional<bool> was_healthy_;         // before it applied the version; none: this agent has started since
   bool had_contact_ = false;                // with another member, during this trial
 };

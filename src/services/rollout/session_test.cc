@@ -19,7 +19,7 @@ struct RecordingMachine final : Machine {
     if (version == unavailable) return fail(Errc::not_found, "a service is missing");
     ++applied[version];
     present = version;
-    return Applied::changed;
+    return version == same_files ? Applied::unchanged : Applied::changed;
   }
   void maybe_retry() override {}
   std::string error() const override { return failure; }
@@ -32,6 +32,7 @@ struct RecordingMachine final : Machine {
   std::string memory;
   std::string failure;
   std::string unavailable;  // a version that cannot be made
+  std::string same_files;   // a version whose changes are for other members
   std::map<std::string, int> applied;
   bool is_full = false;
 };
@@ -415,6 +416,17 @@ TEST_F(RolloutSession, a_late_member_goes_back_to_its_own_files) {
   EXPECT_EQ(run(5), "old");
   EXPECT_EQ(own().has, "old");
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(RolloutSession, a_late_member_whose_files_stay_the_same_opens_no_stage_even_after_a_shutdown_in_its_trial) {
+  machine.same_files = "new";
+  ASSERT_EQ(run(5), "new");
+  sync->last_step();
+  sync->finish();
+  reboot();
+  finish("def");
+  ASSERT_EQ(run(40), "new");
+  EXPECT_EQ(allowed(), "b");
 }
 
 TEST_F(RolloutSession, a_new_machine_needs_no_turn_but_is_watched) {
