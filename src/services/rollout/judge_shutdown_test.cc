@@ -26,6 +26,19 @@ TEST_F(RolloutWithShutdowns, a_scale_in_that_takes_the_member_that_has_passed_is
   EXPECT_NE(verdict().due, Verdict::Due::halt);
 }
 
+TEST_F(RolloutWithShutdowns, a_new_machine_allows_as_many_shutdowns_as_those_that_have_seen_the_second_stage) {
+  set("a", Phase::passed);
+  set("bc", Phase::soaking);
+  set("abc", Presence::departed, kAbsentWait);
+  facts.present.plan = decode<Plan>(encode(revise_plan(facts)));
+  for (const char* name : {"a", "b", "c"}) facts.members.erase(name);
+  facts.present.plan->interrupted.insert("x");
+  facts.present.plan->gone.erase("a");  // or its end would raise the limit, too
+  EXPECT_NE(verdict().due, Verdict::Due::halt);
+  facts.present.plan->interrupted.insert({"y", "z"});
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
 TEST_F(RolloutWithShutdowns, shutdowns_in_a_later_stage_halt_a_version_too_unless_that_stage_is_the_last) {
   const Facts before = facts;
   for (const char* stages : {"1,2", "1"}) {

@@ -42,7 +42,7 @@ std::size_t largest_stage_reached(const Facts& facts, const Queue& queue) {
     return report.trial == trial && report.passed == facts.present.version;
   };
   const auto ever_passed = static_cast<std::size_t>(std::ranges::count_if(facts.members, has_ever_passed));
-  std::size_t largest = 1;
+  std::size_t largest = std::max<std::size_t>(facts.present.plan.value().largest_stage, 1);
   for (std::size_t stage = 0; stage < queue.stage_at(std::max(ever_passed, queue.passed)); ++stage)
     largest = std::max(largest, queue.ends[stage] - (stage == 0 ? 0 : queue.ends[stage - 1]));
   return largest;
@@ -68,6 +68,7 @@ class Revision {
       if (place < invited) ++invited_dropped;
     }
     plan_.invited = static_cast<std::uint32_t>(invited - invited_dropped);
+    if (!dropped.empty()) plan_.largest_stage = static_cast<std::uint32_t>(largest_stage_reached(facts_, queue_));
     std::erase_if(plan_.order, [&](const std::string& name) { return dropped.contains(name); });
     for (const std::string& name : dropped) plan_.started.erase(name);
     note_restarts();

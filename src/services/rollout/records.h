@@ -168,6 +168,9 @@ struct Plan {
   std::map<std::string, std::uint64_t> bystanders{};
   // The same as `interrupted` for the last stage, where no turn is passed on.
   std::set<std::string> interrupted_last{};
+  // The size of the largest stage that had begun when members were dropped. A new machine never gets the reports of
+  // those that had passed.
+  std::uint32_t largest_stage = 0;
   bool operator==(const Plan&) const = default;
   void each(auto field) {
     field("version", version);
@@ -186,6 +189,7 @@ struct Plan {
     field("invited", invited);
     field("interrupted", interrupted);
     field("interrupted_last", interrupted_last);
+    field("largest_stage", largest_stage);
   }
 };
 
