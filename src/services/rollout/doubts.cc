@@ -6,13 +6,21 @@
 namespace hearsay::services::rollout {
 namespace {
 
-std::string doubts_key(const std::string& prefix) { return report_key(prefix) + ":doubts"; }
+std::string doubts_key(const std::string& prefix) { return report_key(prefix).append(kDoubtsSuffix); }
+
+void add_unrecorded_failure(Report& doubts, const Facts& facts, const Verdicts& verdicts) {
+  const bool is_late = !verdicts.present.has_unrecorded_failure();
+  const Verdict& verdict = is_late ? verdicts.late : verdicts.present;
+  if (!verdict.has_unrecorded_failure()) return;
+  doubts.lost = verdict.failure.member;
+  doubts.failure = verdict.failure.failure;
+  doubts.lost_in = (is_late ? facts.good : facts.present).trial();
+}
 
 }  // namespace
 
 void Doubts::read(const component::Context& context, Facts& facts) const {
   facts.bystander_doubts.clear();
-  if (!facts.may_have_unknown_plan()) return;
   const ReadStates question{{doubts_key(facts.prefix)}};
   for (const NodeState& state : answer_in<ReadStates>(services_->read(question, context.now.steady))) {
     if (state.items.empty() || state.member == context.config.name) continue;
@@ -22,9 +30,11 @@ void Doubts::read(const component::Context& context, Facts& facts) const {
   }
 }
 
-void Doubts::publish(component::Context& context, const Facts& facts) {
+void Doubts::publish(component::Context& context, const Facts& facts, const Verdicts& verdicts, Duration due_for) {
   Report doubts{.awaits_former = facts.awaits_former, .unheard = facts.own_unheard};
   std::erase_if(doubts.unheard, [&](const std::string& name) { return !facts.unheard_peers.contains(name); });
+  // Usually the halt is recorded at once, and then a rumor from every agent would be wasted.
+  if (due_for >= kRecordsWait) add_unrecorded_failure(doubts, facts, verdicts);
   const bool has_sync = facts.member(context.config.name).is_reporting;
   const bool has_doubts = !has_sync && !facts.present.version.empty() && doubts != Report{};
   const std::string text = has_doubts ? encode(doubts) : "";

@@ -147,13 +147,16 @@ class Judge {
             .member = name};
   }
 
+  bool passes_on_failure(const Report& witness) const {
+    return witness.witnessed_trial() == trial_ && !witness.failure.empty() && !is_skipped(witness.lost);
+  }
+
   std::optional<End> find_reported_failure() const {
     for (const auto& [name, member] : facts_.members) {
       if (phase_with_version(member) == Phase::failed && !is_skipped(name))
         return failure_of(name, name + ": " + member.report.note);
       const Report& report = member.report;
-      if (report.witnessed_trial() == trial_ && !report.failure.empty() && !is_skipped(report.lost))
-        return failure_of(report.lost, report.failure);
+      if (passes_on_failure(report)) return failure_of(report.lost, report.failure);
       if (report.unknown_trial == trial_ && !is_skipped(name))
         return failure_of(name, name + ": " + report.unknown_failure);
       if (report.halted_trial == trial_ && !is_skipped(name))
@@ -162,6 +165,9 @@ class Judge {
         return failure_of(
             name,
             name + " crashed after it had begun to apply the version, and came back without a record of that");
+    }
+    for (const auto& [name, doubts] : facts_.bystander_doubts) {
+      if (passes_on_failure(doubts)) return failure_of(doubts.lost, doubts.failure);
     }
     return std::nullopt;
   }

@@ -41,6 +41,8 @@ struct Verdict {
   End failure{};       // for Due::halt
   std::string lost{};  // a member that this node has seen fall silent during its turn
 
+  // Unlike a silence, it is certain, so a witness can pass it on.
+  bool has_unrecorded_failure() const { return due == Due::halt && !failure.is_by_silence; }
   bool lacks_members() const { return rollout.cause == Rollout::Cause::too_few_members; }
   bool may_lack_records() const { return lacks_members() || !queue.missed_bystanders.empty(); }
 };

@@ -32,6 +32,18 @@ TEST_F(RolloutAfterRestart, a_node_that_has_left_during_the_rollout_says_so_and_
   EXPECT_EQ(verdict().rollout.reason, "no member that takes part is up");
 }
 
+TEST_F(RolloutAfterRestart, an_agent_without_a_sync_can_be_the_last_witness_of_a_failure) {
+  facts.members.at("a") = {};
+  Report& doubts = facts.bystander_doubts["x"];
+  doubts = {.lost = "a", .failure = "a: it does not start", .lost_in = "another trial"};
+  EXPECT_NE(verdict().due, Verdict::Due::halt);
+  doubts.lost_in = facts.present.trial();
+  ASSERT_EQ(verdict().due, Verdict::Due::halt);
+  EXPECT_EQ(verdict().failure.member, "a");
+  facts.present.orders.skipped = {"a"};
+  EXPECT_NE(verdict().due, Verdict::Due::halt);
+}
+
 TEST_F(RolloutAfterRestart, a_member_that_has_shut_down_and_returned_gives_no_side_of_a_partition_the_first_stage) {
   facts.present.plan->started["a"] = 7;
   facts.members.at("a").report.started = 7;

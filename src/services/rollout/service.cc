@@ -180,6 +180,11 @@ ReadRolloutVersion::Answer Rollouts::read(const ReadRolloutVersion& question, Ti
 void Rollouts::on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) {
   for (const std::string& key : keys) {
     if (!key.starts_with(kRolloutReportPrefix)) continue;
+    if (key.ends_with(kDoubtsSuffix)) {
+      const auto found = trackers_.find(key.substr(0, key.size() - kDoubtsSuffix.size()));
+      if (found != trackers_.end()) found->second.note_change(context);
+      continue;
+    }
     const std::string name(member);
     const auto state = answer_in<ReadState>(registry_->read(ReadState{name, {key}}, context.now.steady));
     const Report report = decode<Report>(state && !state->items.empty() ? state->items.front().value : "");

@@ -484,16 +484,13 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
 // The member that has failed may be gone before one comes that may write the record. This one may itself follow the
 // other version meanwhile.
 void Session::pass_on_failure(const Input& in) {
-  const auto has_unrecorded_failure = [](const Verdict& verdict) {
-    return verdict.due == Verdict::Due::halt && !verdict.failure.is_by_silence;
-  };
   const Verdicts& verdicts = in.verdicts;
-  const bool is_about_late_turns = has_unrecorded_failure(verdicts.late) &&
-                                   !has_unrecorded_failure(verdicts.present) && verdicts.present.lost.empty();
+  const bool is_about_late_turns = verdicts.late.has_unrecorded_failure() &&
+                                   !verdicts.present.has_unrecorded_failure() && verdicts.present.lost.empty();
   const Verdict& verdict = is_about_late_turns ? verdicts.late : verdicts.present;
   const std::string trial = (is_about_late_turns ? in.facts.good : in.facts.present).trial();
-  report_.failure = has_unrecorded_failure(verdict) ? verdict.failure.failure : "";
-  report_.lost = has_unrecorded_failure(verdict) ? verdict.failure.member : verdict.lost;
+  report_.failure = verdict.has_unrecorded_failure() ? verdict.failure.failure : "";
+  report_.lost = verdict.has_unrecorded_failure() ? verdict.failure.member : verdict.lost;
   const bool has_news = !report_.lost.empty() || !report_.failure.empty();
   report_.lost_in = has_news && trial != report_.trial ? trial : "";
 }

@@ -246,7 +246,7 @@ std::optional<Duration> Tracker::delay(const Context& context) const {
   const Verdict& urgent = verdicts_.late.due == Verdict::Due::halt ? verdicts_.late : verdicts_.present;
   const bool is_halt = urgent.due == Verdict::Due::halt;
   // A node that is being cut off loses the others one by one, and needs a moment to see that it is the minority.
-  const bool is_certain = is_halt && !urgent.failure.is_by_silence;
+  const bool is_certain = urgent.has_unrecorded_failure();
   if (is_certain && (written_.writer == self || urgent.failure.member == self)) return Duration{};
   // Two nodes that disagree on a member would otherwise revise the plan in turn, as fast as they can.
   const bool is_revision = urgent.due == Verdict::Due::plan && facts_.present.plan;
@@ -303,7 +303,7 @@ void Tracker::write_last_records(Context& context, const EndsByName& ends) {
   const Verdict& verdict = verdicts_.present;
   if (!can_revise_plan(context)) return;
   std::vector<WriteKv> writes;
-  if (verdict.due == Verdict::Due::halt && !verdict.failure.is_by_silence) {
+  if (verdict.has_unrecorded_failure()) {
     writes = ledger.writes_for(facts_, run, verdict);
   } else if (Plan plan = plan_with_ends(facts_, ends); plan != run.plan) {
     writes.push_back({std::vector{ledger.plan_change(run, std::move(plan))}});
@@ -405,7 +405,8 @@ void Tracker::review(Context& context) {
   due_ = is_at_rest ? kNever : context.after(kReview);
   if (is_halt_unsaved()) due_ = context.after(kSettling);
   announce_missed_halt(context);
-  if (table::is_up(context.members.self_row().verdict)) doubts_.publish(context, facts_);
+  if (table::is_up(context.members.self_row().verdict))
+    doubts_.publish(context, facts_, verdicts_, context.now.steady - duty_since_);
   if (is_deserted()) return;
   announce(context);
   if (!table::is_up(context.members.self_row().verdict)) return;
