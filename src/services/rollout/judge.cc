@@ -374,10 +374,12 @@ class Judge {
                    "this agent has joined members that miss half of their cluster or more; see the status " +
                        where + ", and skip those that are gone");
     }
-    const std::string names = facts_.missed.empty() ? "" : " (" + base::listed(facts_.missed) + ")";
+    if (facts_.missed.empty())
+      return block(Cause::too_few_members,
+                   "since its start, this agent is still looking for members of its cluster");
     block(Cause::too_few_members,
-          "since its start, this agent misses half of its cluster or more" + names +
-              "; it may be cut off, so use `hearsay rollout skip` only for members that are gone");
+          "since its start, this agent misses half of its cluster or more (" + base::listed(facts_.missed) +
+              "); it may be cut off, so use `hearsay rollout skip` only for members that are gone");
   }
 
   void describe_outdated_plan() {

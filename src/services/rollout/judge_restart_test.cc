@@ -32,6 +32,15 @@ TEST_F(RolloutAfterRestart, a_node_that_has_left_during_the_rollout_says_so_and_
   EXPECT_EQ(verdict().rollout.reason, "no member that takes part is up");
 }
 
+TEST_F(RolloutAfterRestart, it_advises_a_skip_only_while_it_can_name_a_member) {
+  facts.knows_fleet = false;
+  facts.misses_members = true;
+  EXPECT_EQ(verdict().rollout.reason, "since its start, this agent is still looking for members of its cluster");
+  facts.missed = {"x"};
+  EXPECT_NE(verdict().rollout.reason.find("(x); it may be cut off, so use `hearsay rollout skip`"),
+            std::string::npos);
+}
+
 TEST_F(RolloutAfterRestart, an_agent_without_a_sync_can_be_the_last_witness_of_a_failure) {
   facts.members.at("a") = {};
   Report& doubts = facts.bystander_doubts["x"];
