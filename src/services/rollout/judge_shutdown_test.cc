@@ -39,6 +39,16 @@ TEST_F(RolloutWithShutdowns, a_new_machine_allows_as_many_shutdowns_as_those_tha
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
 }
 
+TEST_F(RolloutWithShutdowns, a_member_that_has_shut_down_in_its_soak_is_not_shown_with_the_version) {
+  const auto row = [this] { return with_member_rows(facts, verdict()).members.front(); };
+  facts.members.at("a").report.has = facts.members.at("a").report.tried = "new";
+  set("a", Phase::soaking);
+  set("a", Presence::departed);
+  EXPECT_EQ(row().version + row().last_tried, "");
+  set("a", Phase::passed);
+  EXPECT_EQ(row().version, "new");
+}
+
 TEST_F(RolloutWithShutdowns, shutdowns_in_a_later_stage_halt_a_version_too_unless_that_stage_is_the_last) {
   const Facts before = facts;
   for (const char* stages : {"1,2", "1"}) {

@@ -54,6 +54,13 @@ std::string note_of(const Facts& facts, const Participant& member) {
   return report.note;
 }
 
+// Its agent has ended before the last step of its sync. A sync of release 0.4 does not go back without its agent.
+bool has_gone_back_unreported(const Participant& member) {
+  const Report& report = member.report;
+  const bool is_unfinished = report.phase == Phase::applying || report.phase == Phase::soaking;
+  return member.has_departed() && is_unfinished && report.can_go_back() && report.format >= kReportFormat;
+}
+
 Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_t stage, bool is_for_all) {
   const Run& run = facts.shown();
   const Participant& member = facts.member(name);
@@ -67,6 +74,7 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
   row.has_departed = member.has_departed();
   // A sync that ends in order goes back by itself.
   if (!member.is_up() && row.version.empty() && !member.report.has_ended) row.last_tried = member.report.tried;
+  if (has_gone_back_unreported(member)) row.version = row.last_tried = "";
   row.is_excluded = is_this(member.report.excluded);
   if (!is_for_all && row.is_excluded) {
     row.status = MemberState::skipped;
