@@ -35,6 +35,7 @@ class StagedVersions final : public Feature {
 
   void on_started(Place place) override {
     if (!is_used_) return;
+    unwitnessed_.erase(name_of(place));
     if (versions_.empty()) {
       write(place, pick_initial_version(rng_.fork("version")));
       versions_.emplace(kLocalVersion, RolledVersion{"its own files"});
@@ -62,6 +63,7 @@ class StagedVersions final : public Feature {
     if (!is_used_) return;
     if (is_ending_alone(place)) {
       has_cluster_stopped_ = true;
+      note_unwitnessed_ends(place);
       if (is_told_to_leave(place)) has_leave_failed_ = true;
     }
     auto& sync = machines_.at(place).sync;
@@ -113,9 +115,10 @@ class StagedVersions final : public Feature {
   // like a partition.
   void on_notice(Place place, const Notice& notice) override {
     const auto* done = notice.as<CommandDone>();
-    if (is_used_ && done != nullptr && done->error && done->error->code == Errc::unreachable &&
-        agents_.node(place).info().has_left)
-      has_leave_failed_ = true;
+    if (!is_used_ || done == nullptr || !done->error || done->error->code != Errc::unreachable) return;
+    if (!agents_.node(place).info().has_left) return;
+    has_leave_failed_ = true;
+    note_unwitnessed_ends(place);
   }
 
   // Once the faults are over, an operator looks after what accidents have stopped.
@@ -163,6 +166,18 @@ class StagedVersions final : public Feature {
     const ClusterPlan& plan = agents_.plan();
     return !has_only_orderly_churn(plan) || has_leave_failed_ ||
            (has_cluster_stopped_ && std::ranges::any_of(plan.faults, is_for_ever));
+  }
+
+  // Nobody hears of this machine's end, and it may have been the last witness of all earlier ones.
+  void note_unwitnessed_ends(Place place) {
+    for (const auto& [other, machine] : machines_) {
+      if (other == place || !is_member(other)) unwitnessed_.insert(name_of(other));
+    }
+  }
+
+  // Without accidents, the others must get along without every member whose end has had a witness all the time.
+  bool may_give_up(const std::string& name) const {
+    return !has_only_orderly_churn(agents_.plan()) || unwitnessed_.contains(name);
   }
 
   bool is_told_to_leave(Place place) const {
@@ -271,6 +286,7 @@ class StagedVersions final : public Feature {
       const bool is_missed = status.cause == Rollout::Cause::too_few_members ||
                              (status.cause == Rollout::Cause::member_silent && status.stages == 0);
       if (!is_missed || member.status == Status::left || !is_gone(place, member.name)) continue;
+      if (!may_give_up(member.name)) continue;
       // A limited role may not remove members. The first one is the admitter.
       if (agents_.plan().limited_roles && place != 0 && skipped_.emplace(place, status.version, member.name).second)
         return order(place, status, {kRolledPrefix, Action::skip, member.name});
@@ -278,7 +294,8 @@ class StagedVersions final : public Feature {
       agents_.command(place, [&](CommandId id) { return ForceLeave{id, member.name}; });
     }
     for (const Rollout::Member& row : status.members) {
-      if (row.status == Rollout::MemberState::down && (is_gone(place, row.name) || is_barred(row.name)))
+      if (row.status == Rollout::MemberState::down && may_give_up(row.name) &&
+          (is_gone(place, row.name) || is_barred(row.name)))
         return order(place, status, {kRolledPrefix, Action::skip, row.name});
     }
   }
@@ -299,6 +316,7 @@ class StagedVersions final : public Feature {
   RolloutPromises promises_{agents_, versions_};
   std::map<Place, RolledMachine> machines_;
   std::set<std::tuple<Place, std::string, std::string>> skipped_;  // where, in which version, and whom
+  std::set<std::string> unwitnessed_;                              // see note_unwitnessed_ends()
   bool has_leave_failed_ = false;
   bool has_cluster_stopped_ = false;
   unsigned seconds_ = 0;
