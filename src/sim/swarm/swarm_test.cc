@@ -180,6 +180,19 @@ TEST(Swarm, seeds_of_fleets_with_early_verdicts_that_once_failed_do_not_fail_aga
   }
 }
 
+TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
+  constexpr std::pair<std::uint64_t, const char*> kFound[] = {
+      {744811, "the only witness of an unrecorded failure had no sync, and did not pass it on"},
+      {763740,
+       "a late member had shut down in its trial, and then opened a stage although its files stayed the same"},
+      {777893, "a new machine did not know that the second stage had begun, and allowed too few shutdowns"},
+  };
+  for (const auto& [seed, why] : kFound) {
+    for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
+      ADD_FAILURE() << "seed " << seed << ": " << what << ": " << why;
+  }
+}
+
 TEST(Swarm, its_plans_are_valid_and_have_every_fault_of_agents) {
   std::set<Fault::What> seen;
   for (std::uint64_t seed = 1; seed <= 2000; ++seed) {
