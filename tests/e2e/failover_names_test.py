@@ -72,6 +72,19 @@ def test_a_working_primary_stays_named_and_no_former_one_beside_it(make_group):
     wait_until("nobody is named", lambda: in_dns(app) == leader_of(app) == [])
 
 
+def test_a_working_primary_stays_named_if_an_agent_dies_with_an_epoch_that_no_program_has_heard_of(make_group):
+    group = make_group(profile="lan")
+    primary = group.start()
+    app, last = add_observer(group, primary), group.others(primary)[0]
+    end(last.program)
+    last.agent.ask("service", "register", "redis", "--id", "redis-primary", "--tag", "primary",
+                   "--address", primary.agent.ip, "--port", "6379", "--meta", "hearsay-epoch=99000")
+    wait_until("it counts", lambda: app.agent.json("services", "redis")["instances"][0]["member"] == last.name)
+    last.agent.kill()
+    wait_until("it has failed", lambda: app.agent.status_of(last.name) == "failed")
+    assert in_dns(app) == [primary.agent.ip]
+
+
 def test_a_dead_program_keeps_no_dead_primary_named_and_a_dead_agent_no_former_one(make_group):
     group = make_group(names="abcde", wait=1, flags=["--sentinel", "0.0.0.0:26379"])
     first = group.start()

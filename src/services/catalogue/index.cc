@@ -29,6 +29,33 @@ std::string place_of(const Standing& standing, const std::string& address, std::
   return port == 0 ? quoted : quoted + ":" + std::to_string(port);
 }
 
+// What one member says about an instance that several report.
+struct EpochReport {
+  const Standing* standing;
+  const ServiceInstance* instance;  // without its address and port
+  const std::string* address;
+  std::uint16_t port;
+
+  // The epoch's digits, the epoch, and the health.
+  std::tuple<std::size_t, std::string_view, bool, bool> rank() const {
+    const std::string& epoch = instance->meta.at(kEpochMeta);
+    const Health health = overall(*standing, *instance);
+    return {epoch.size(), epoch, health != Health::critical, health == Health::passing};
+  }
+  std::string place() const { return place_of(*standing, *address, port); }
+};
+
+// Among equals, the first member counts. A member may fail before any other has heard of its epoch. That says
+// nothing against the primary which it has named, so those that name the same one in an earlier epoch stand in for
+// it.
+EpochReport report_that_counts(std::vector<EpochReport> reports) {
+  const EpochReport newest = *std::ranges::max_element(reports, {}, &EpochReport::rank);
+  if (newest.standing->is_up || newest.instance->health == Health::critical) return newest;
+  std::erase_if(
+      reports, [&](const EpochReport& other) { return !other.standing->is_up || other.place() != newest.place(); });
+  return reports.empty() ? newest : *std::ranges::max_element(reports, {}, &EpochReport::rank);
+}
+
 }  // namespace
 
 ServiceInstance Index::Held::instance() const {
@@ -193,20 +220,17 @@ void Index::each_of(const Service& service, F f) const {
     }
   };
   if (service.with_epoch == 0) return each_listed(f);
-  // The epoch's digits, the epoch, and the health. Among equals, the first member counts.
-  using Rank = std::tuple<std::size_t, std::string_view, bool, bool>;
-  std::map<std::string_view, std::pair<Rank, const Held*>> best;  // by id
+  std::map<std::string_view, std::vector<EpochReport>> reports;  // by id
   each_listed([&](const std::string&, const MemberEntry& entry, const Held& held) {
-    const auto epoch = held.common->meta.find(kEpochMeta);
-    if (epoch == held.common->meta.end()) return true;
-    const Health health = overall(entry.standing, *held.common);
-    const Rank rank{epoch->second.size(), epoch->second, health != Health::critical, health == Health::passing};
-    auto& so_far = best[held.common->id];
-    if (so_far.second == nullptr || so_far.first < rank) so_far = {rank, &held};
+    if (held.common->meta.contains(kEpochMeta))
+      reports[held.common->id].push_back({&entry.standing, held.common.get(), &held.address, held.port});
     return true;
   });
+  std::map<std::string_view, const Standing*> reporters;  // by id
+  for (auto& [id, of_one_id] : reports) reporters[id] = report_that_counts(std::move(of_one_id)).standing;
   each_listed([&](const std::string& member, const MemberEntry& entry, const Held& held) {
-    const bool is_hidden = held.common->meta.contains(kEpochMeta) && best.at(held.common->id).second != &held;
+    const bool is_hidden =
+        held.common->meta.contains(kEpochMeta) && reporters.at(held.common->id) != &entry.standing;
     return is_hidden || f(member, entry, held);
   });
 }

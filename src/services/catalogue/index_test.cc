@@ -65,6 +65,26 @@ TEST_F(CatalogueIndex, of_instances_with_one_id_and_epochs_only_the_newest_and_h
   EXPECT_EQ(listed(), "n1/primary n2/db n2/primary ");
 }
 
+TEST_F(CatalogueIndex, the_only_reporter_of_an_epoch_takes_no_working_primary_with_it_when_it_fails) {
+  const auto report = [&](const std::string& member, const std::string& epoch, const char* address, Health health) {
+    ServiceInstance primary = instance("redis", "primary", health);
+    primary.address = address;
+    primary.meta["hearsay-epoch"] = epoch;
+    index.put(kNow, member, primary);
+  };
+  Standing failed = at("10.0.0.1");
+  failed.is_up = false;
+  index.set_standing(kNow, "n1", failed);
+  report("n2", "9", "10.0.0.7", Health::passing);
+  report("n1", "10", "10.0.0.7", Health::passing);
+  EXPECT_EQ(index.summary("redis").passing, 1U);
+  EXPECT_EQ(index.view("redis")->instances.size(), 1U);
+  report("n1", "10", "10.0.0.7", Health::critical);
+  EXPECT_EQ(index.summary("redis").passing, 0U) << "the primary had failed in the newer epoch";
+  report("n1", "10", "10.0.0.8", Health::passing);
+  EXPECT_EQ(index.summary("redis").passing, 0U) << "n2 names a former primary";
+}
+
 TEST_F(CatalogueIndex, the_counts_fit_the_instances_after_any_changes) {
   base::Rng rng(1);
   for (int step = 0; step < 3000; ++step) {
