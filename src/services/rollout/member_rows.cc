@@ -124,15 +124,7 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
   }
   for (const std::string& name : queue.counted) add(name, 0);
   // The cluster may have forgotten them, and then no other list tells a program whom to skip.
-  for (const std::string& name : facts.unheard) {
-    const bool is_saved = facts.former.contains(name) || facts.dropped_peers.contains(name);
-    if (facts.member(name).is_known() || is_saved || name == facts.writer) add(name, 0);
-  }
-  for (const auto& [bystander, doubts] : facts.bystander_doubts) {
-    for (const std::string& name : doubts.unheard) {
-      if (std::ranges::count(facts.unheard, name) > 0) add(name, 0);
-    }
-  }
+  for (const std::string& name : facts.unheard) add(name, 0);
   for (const std::string& name : facts.missed) {
     if (facts.former.contains(name)) add(name, 0);
   }

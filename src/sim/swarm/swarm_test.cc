@@ -186,6 +186,7 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
       {763740,
        "a late member had shut down in its trial, and then opened a stage although its files stayed the same"},
       {777893, "a new machine did not know that the second stage had begun, and allowed too few shutdowns"},
+      {819601, "the status had no row for a member that only another member was missing"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(rollout_swarm_plan(seed)).wrong)
