@@ -97,6 +97,33 @@ def test_a_success_names_a_member_that_has_left_in_its_trial(fleet):
     assert rollout(first)["ended_in_trial"] == [second.name]
 
 
+def test_a_version_is_halted_if_most_members_turn_unhealthy_and_are_then_shut_down(fleet):
+    agents = []
+    for number in range(3):
+        home = fleet.cluster.directory / f"home{number}"
+        config = fleet.cluster.directory / f"config{number}.toml"
+        check = f"! grep -qs sick {home}/web/conf || test -e {home}/immune || exit 2"
+        config.write_text(f'[[service]]\nname = "web"\ncheck = {{ run = ["sh", "-c", "{check}"], interval = "1s" }}\n')
+        agents.append(fleet.add("--config", config, home=home))
+    run(agents[0], "kv put web/conf 1 --wait 3")
+    for one in agents:
+        fleet.sync(one, "--healthy", "web", soak="10s", stages="1")
+    fleet.settle()
+    for one in agents:
+        (one.home / "immune").touch()
+    run(agents[0], "kv put web/conf sick")
+    (first,) = wait_until("one tries it", lambda: [one for one in agents if has(one) == "sick"])
+    others = [one for one in agents if one is not first]
+    for one in others:
+        (one.home / "immune").unlink()
+    wait_until("the others are unhealthy", lambda: sum("critical" in row["note"] for row in rollout(first)["members"]) == 2, 60)
+    for one in others:
+        one.sync.terminate()
+        one.end(signal.SIGTERM)
+    assert "turned unhealthy with the version, and then shut down" in run(first, "rollout status web --wait", 1)
+    assert has(first) == "1"
+
+
 def test_a_resume_takes_back_the_skip_of_the_only_member(fleet):
     (worker,) = fleet.in_order(1, soak="4s")
     run(worker, "kv put web/conf 3")

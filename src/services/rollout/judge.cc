@@ -1,6 +1,7 @@
 #include "services/rollout/judge.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "base/check.h"
 #include "base/listed.h"
@@ -211,6 +212,22 @@ class Judge {
     return failure_of("", std::to_string(count) + " members have shut down while they tried the version");
   }
 
+  // An autoscaler ends unhealthy machines in order, and may do so before their time to recover is over. A scale-in
+  // can hit a few in that time, too. So they do not halt the version, but still count towards the share that must
+  // pass. REQUIRES: all members of the queue have passed.
+  std::optional<End> find_unhealthy_majority() const {
+    const Plan& plan = run_.plan.value();
+    std::vector<std::string> names;
+    std::ranges::copy_if(plan.ended_unhealthy, std::back_inserter(names), [this](const std::string& name) {
+      return facts_.member(name).phase_in(trial_) != Phase::passed && !is_skipped(name);
+    });
+    const std::size_t passed = queue_.passed + plan.ended_after_passing;
+    if (names.size() <= passed) return std::nullopt;
+    return failure_of("", some_of(names, "", "") +
+                              " turned unhealthy with the version, and then shut down; it has passed on only " +
+                              std::to_string(passed));
+  }
+
   void halt(const End& failure) {
     verdict_.course = Course::go_back;
     verdict_.due = Due::halt;
@@ -244,6 +261,7 @@ class Judge {
     const auto is_up = [this](const std::string& name) { return facts_.member(name).is_up(); };
     const bool have_all_passed = queue_.passed == queue_.order.size() && std::ranges::all_of(queue_.order, is_up);
     if (!have_all_passed || queue_.passed < queue_.needed()) return give_turns();
+    if (const auto failure = find_unhealthy_majority()) return halt(*failure);
     out_.stage = out_.stages;
     verdict_.due = Due::good;
     say(State::running, "all have passed, and the result is being recorded");

@@ -49,6 +49,29 @@ TEST_F(RolloutWithShutdowns, a_member_that_has_shut_down_in_its_soak_is_not_show
   EXPECT_EQ(row().version, "new");
 }
 
+TEST_F(RolloutWithShutdowns, members_that_end_while_they_are_unhealthy_must_not_outnumber_those_that_have_passed) {
+  facts.present.plan->stages = "1";
+  const Facts before = facts;
+  const auto outcome = [&](const std::string& passed, const std::string& unhealthy, const std::string& staying) {
+    facts = before;
+    set("abcdef", Phase::soaking);
+    set(passed, Phase::passed);
+    for (const char name : passed) facts.members.at({name}).report.passed = "new";
+    for (const char name : unhealthy) facts.members.at({name}).report.has_turned_unhealthy = true;
+    set("abcdef", Presence::departed, kAbsentWait);
+    set(staying, Presence::up);
+    facts.present.plan = decode<Plan>(encode(revise_plan(facts)));
+    std::erase_if(facts.members, [](const auto& member) { return !member.second.is_up(); });
+    return verdict().due;
+  };
+  EXPECT_EQ(outcome("a", "", "a"), Verdict::Due::good);
+  EXPECT_EQ(outcome("a", "b", "a"), Verdict::Due::good);
+  EXPECT_EQ(outcome("abc", "def", "a"), Verdict::Due::good);
+  EXPECT_EQ(outcome("a", "bc", "a"), Verdict::Due::halt);
+  EXPECT_EQ(verdict().failure.failure,
+            "b and c turned unhealthy with the version, and then shut down; it has passed on only 1");
+}
+
 TEST_F(RolloutWithShutdowns, shutdowns_in_a_later_stage_halt_a_version_too_unless_that_stage_is_the_last) {
   const Facts before = facts;
   for (const char* stages : {"1,2", "1"}) {

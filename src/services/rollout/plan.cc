@@ -117,6 +117,7 @@ class Revision {
       // A member reports that it applies the version before it does so, and an announcement harms no machine.
       const bool was_trying = is_unfinished && is_trying(phase) && !member.is_barred;
       if (was_trying || was_interrupted) note_interruption(name);
+      if (member.report.passed == plan_.version) ++plan_.ended_after_passing;
       plan_.gone.insert(name);
       return true;
     }
@@ -137,8 +138,10 @@ class Revision {
   // In the last stage, no further member gets the version in its place, and a scale-in may hit all at once.
   void note_interruption(const std::string& name) {
     const bool is_last_stage = queue_.passed > 0 && queue_.stage() == queue_.ends.size();
-    if (facts_.member(name).report.passed == plan_.version) return;
+    const Report& report = facts_.member(name).report;
+    if (report.passed == plan_.version) return;
     (is_last_stage ? plan_.interrupted_last : plan_.interrupted).insert(name);
+    if (report.has_turned_unhealthy) plan_.ended_unhealthy.insert(name);
   }
 
   // A silent member may have applied the version on the other side of a partition, or have died of it.

@@ -52,16 +52,17 @@ struct Report {
   std::string excluded{};   // whose changes are only for other members
   std::string postponed{};  // whose late turn it has begun, and has left for a newer version
 
-  bool is_late = false;             // its trial is of a version that has passed all stages
-  bool is_new = false;              // ... and needed no turn, because the member or the prefix is new
-  bool is_unproven = false;         // it has taken its fallback as a new member, and has not passed with it
-  bool is_held_up = false;          // it cannot begin yet, and `note` says why
-  bool is_stuck = false;            // ... and that needs an operator
-  bool is_stopped = false;          // its sync does not run
-  bool has_ended = false;           // its sync was told to end, or its agent leaves
-  std::uint32_t interruptions = 0;  // of this trial, by an end or a restart
-  std::uint32_t repeats = 0;        // of tasks, ever; it is a part of their ids, so it is never reset
-  bool is_edited = false;           // only in the saved text: the sync has changed it without its agent
+  bool is_late = false;               // its trial is of a version that has passed all stages
+  bool is_new = false;                // ... and needed no turn, because the member or the prefix is new
+  bool is_unproven = false;           // it has taken its fallback as a new member, and has not passed with it
+  bool is_held_up = false;            // it cannot begin yet, and `note` says why
+  bool is_stuck = false;              // ... and that needs an operator
+  bool is_stopped = false;            // its sync does not run
+  bool has_ended = false;             // its sync was told to end, or its agent leaves
+  bool has_turned_unhealthy = false;  // in this trial, and has not recovered yet
+  std::uint32_t interruptions = 0;    // of this trial, by an end or a restart
+  std::uint32_t repeats = 0;          // of tasks, ever; it is a part of their ids, so it is never reset
+  bool is_edited = false;             // only in the saved text: the sync has changed it without its agent
 
   // A trial that has failed here, and that its agent did not know after a restart. The store may only be behind.
   std::string unknown_trial{};
@@ -110,6 +111,7 @@ struct Report {
     field("stuck", is_stuck);
     field("stopped", is_stopped);
     field("ended", has_ended);
+    field("unhealthy", has_turned_unhealthy);
     field("interruptions", interruptions);
     field("repeats", repeats);
     field("edited", is_edited);
@@ -171,6 +173,10 @@ struct Plan {
   // The size of the largest stage that had begun when members were dropped. A new machine never gets the reports of
   // those that had passed.
   std::uint32_t largest_stage = 0;
+  // These ended in their trial while Report::has_turned_unhealthy was set, and so many others after they had
+  // passed.
+  std::set<std::string> ended_unhealthy{};
+  std::uint32_t ended_after_passing = 0;
   bool operator==(const Plan&) const = default;
   void each(auto field) {
     field("version", version);
@@ -190,6 +196,8 @@ struct Plan {
     field("interrupted", interrupted);
     field("interrupted_last", interrupted_last);
     field("largest_stage", largest_stage);
+    field("ended_unhealthy", ended_unhealthy);
+    field("ended_after_passing", ended_after_passing);
   }
 };
 

@@ -324,6 +324,8 @@ void Session::watch_health(const Input& in) {
   if (healthy_since_ == kNever) {
     // A check that began before the commands had ended says nothing about the version.
     const Duration checked_after = in.now - since_ - step.health_age;
+    if (checked_after >= Duration{})
+      report_.has_turned_unhealthy = !step.unhealthy.empty() && was_healthy_.value_or(false) && !report_.is_new;
     if (checked_after < (step.unhealthy.empty() ? Duration{} : recovery_time(step))) return;
     if (step.unhealthy.empty()) healthy_since_ = in.now;
   }
@@ -429,6 +431,7 @@ void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
     move(in, Event::new_trial);
     report_.trial = run.trial();
     report_.interruptions = 0;
+    report_.has_turned_unhealthy = false;
   }
   const bool is_late = &run == &in.facts.good;
   const bool is_skipped = (is_late ? run.orders.left_out : run.orders.skipped).contains(self_);

@@ -106,6 +106,20 @@ TEST_F(RolloutSession, a_check_from_before_the_end_of_the_task_neither_passes_no
   EXPECT_EQ(run(1), "old");
 }
 
+TEST_F(RolloutSession, it_says_that_it_has_turned_unhealthy_until_it_recovers) {
+  while (own().phase != Phase::applying) run(1);
+  checked_at = now;
+  unhealthy = "web is critical";
+  run(2);
+  EXPECT_FALSE(own().has_turned_unhealthy) << "that check began before the commands had ended";
+  checked_at = kNever;
+  run(1);
+  EXPECT_TRUE(own().has_turned_unhealthy);
+  unhealthy.clear();
+  run(1);
+  EXPECT_FALSE(own().has_turned_unhealthy);
+}
+
 TEST_F(RolloutSession, a_soak_does_not_end_before_the_checks_that_began_in_it) {
   run(25);
   pending_since = now;
