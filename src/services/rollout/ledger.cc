@@ -266,8 +266,10 @@ std::vector<Rollout::Past> Ledger::history(const Facts& facts, const Rollout& pr
     read_run(run);
     Rollout::Past past{head_of_plan(entry).version, WallTime(std::chrono::milliseconds(began_ms_of(entry)))};
     if (const auto end = run.halt ? run.halt : record<End>("end/" + run.id)) {
-      past.state = end->failure.empty() ? Rollout::State::done : Rollout::State::halted;
-      past.reason = end->failure;
+      // The version had passed all stages, and the crash of a late member does not make it a bad one.
+      const bool is_late_silence = end->stage == 0 && end->is_by_silence;
+      past.state = end->failure.empty() || is_late_silence ? Rollout::State::done : Rollout::State::halted;
+      past.reason = (is_late_silence ? "later halted for late members: " : "") + end->failure;
     }
     // The record for release 0.4 keeps a late member's halt after an operator has ended it.
     if (run.id == facts.good.id && !run.halt) past = {past.version, past.began, Rollout::State::done, ""};
