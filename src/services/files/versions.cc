@@ -109,7 +109,9 @@ Result<Record> rollback_target(const Reader& read, const View& view, const std::
     return version.record;
   }
   return fail(
-      Errc::not_found, in_place + "no member that is up still has an earlier version of " + name,
+      Errc::not_found,
+      in_place + "no member that is up still has an earlier version of " + name +
+          (good && !to ? " that has passed its rollout" : ""),
       "put the old file again; members keep only the last one before, while they have room (files.bytes_max)");
 }
 
