@@ -142,7 +142,23 @@ class FollowedRollout {
   void await_answer(const Error& error) {
     answer_ = error.code == Errc::not_found ? Answer::no_such_rollout : Answer::none;
     tell("waiting: " + error.cause);
-    if (Clock::now() - seen_at_ >= kAgentAwayMax) end(answer_ == Answer::none ? error : deserted(error.code));
+    if (Clock::now() - seen_at_ < kAgentAwayMax) return;
+    if (answer_ == Answer::no_such_rollout) return end(deserted(error.code));
+    if (!wait_.is_still_written) return end(error);
+    end(Error{error.code, error.cause,
+              "the write was made, and its rollout may continue; run `hearsay rollout status " + prefix_ +
+                  " --wait` on another member"});
+  }
+
+  // The write has returned to the last good values, whose rollout a late member has halted. That does not matter to
+  // those that run, if they all have them.
+  bool is_back_despite_halt() const {
+    const auto has_failed = [](const api::RolloutMember& member) {
+      return is_in_state(member, Rollout::MemberState::failed);
+    };
+    return wait_.is_still_written && wait_.unfinished_prefixes.contains(prefix_) && !has_seen_stages_ &&
+           is_in_state(last_, Rollout::State::halted) && last_.now.version == last_.good &&
+           members_lacking_good(last_).empty() && std::ranges::none_of(last_.members, has_failed);
   }
 
   void await_going_back() {
