@@ -124,6 +124,20 @@ def test_a_version_is_halted_if_most_members_turn_unhealthy_and_are_then_shut_do
     assert has(first) == "1"
 
 
+def test_going_back_succeeds_although_the_crash_of_a_new_machine_has_halted_the_late_members(fleet):
+    first, _ = fleet.in_order(2)
+    run(first, "kv put web/conf bad --wait applied", 1)
+    fleet.sync(new := fleet.add(), soak="5m")
+    wait_until("it soaks", lambda: any("last good version" in row["note"] for row in rollout(first)["members"]))
+    new.sync.kill()
+    new.kill()
+    wait_until("that is recorded", lambda: any("went down" in past["reason"] for past in rollout(first)["history"]), 60)
+    assert [past["state"] for past in rollout(first)["history"]] == ["halted", "done"]
+    said = run(first, "kv put web/conf 2 --wait applied")
+    assert "2 members have this version" in said and f"hearsay rollout skip web/ {new.name}" in said
+    run(first, "rollout status web --wait", 1)
+
+
 def test_a_resume_takes_back_the_skip_of_the_only_member(fleet):
     (worker,) = fleet.in_order(1, soak="4s")
     run(worker, "kv put web/conf 3")

@@ -1,6 +1,7 @@
 #include "cli/rollout/follow.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -53,7 +54,7 @@ class FollowedRollout {
       return end(Error{Errc::not_found,
                        prefix_ + " is empty now, and that is never applied, so the directories stay as they are",
                        ""});
-    if (is_taken_back(last_)) return await_going_back();
+    if (is_taken_back(last_) && !is_back_despite_halt()) return await_going_back();
     running_at_ = seen_at_;
     has_seen_stages_ = has_seen_stages_ || last_.now.version != last_.good;
     await_success(client);
@@ -176,7 +177,7 @@ class FollowedRollout {
                          "`hearsay rollout status " + prefix_ + "` shows the others"});
     }
     if (is_in_state(last_, Rollout::State::blocked)) return tell(last_.line, rollout_remarks(last_));
-    if (!is_in_state(last_, Rollout::State::done)) {
+    if (!is_in_state(last_, Rollout::State::done) && !is_back_despite_halt()) {
       tell(last_.line);
       return tell_why_soaks_wait();
     }
@@ -241,15 +242,16 @@ boost::json::value json_of_followed(const std::vector<FollowedRollout>& rollouts
   return json;
 }
 
-// The prefixes with rollouts. A role may allow only some, so each folder of the keys is asked for in that case.
-Result<std::set<std::string>> staged_prefixes(const ApiClient& client, const std::vector<std::string>& keys) {
-  std::set<std::string> prefixes;
+// A role may allow only some, so each folder of the keys is asked for in that case.
+Result<std::map<std::string, api::Rollout>> rollouts_by_prefix(const ApiClient& client,
+                                                               const std::vector<std::string>& keys) {
+  std::map<std::string, api::Rollout> rollouts;
   std::map<std::string, std::optional<Error>> asked;
   const auto ask = [&](const std::string& folder) {
     if (asked.contains(folder)) return asked.at(folder);
     const auto all = client.call(api::kListRollouts, {folder});
     if (!all) return asked[folder] = all.error();
-    for (const api::Rollout& rollout : all->rollouts) prefixes.insert(rollout.now.prefix);
+    for (const api::Rollout& rollout : all->rollouts) rollouts[rollout.now.prefix] = rollout;
     return asked[folder];
   };
   for (const std::string& key : keys) {
@@ -259,7 +261,7 @@ Result<std::set<std::string>> staged_prefixes(const ApiClient& client, const std
       error = ask(key.substr(0, slash + 1));
     if (error && (error->code != Errc::refused || &key == &keys.front())) return Failure(*error);
   }
-  return prefixes;
+  return rollouts;
 }
 
 }  // namespace
@@ -285,9 +287,11 @@ Result<RolloutWait> RolloutWait::of_keys(const ApiClient& client, const std::vec
   if (timeout && wait.timeout.value_or(Duration{}) <= Duration{})
     return fail(Errc::invalid_argument, "\"" + *timeout + "\" is not a valid timeout",
                 "write for example --timeout 30m");
-  const auto staged = staged_prefixes(client, keys);
+  const auto staged = rollouts_by_prefix(client, keys);
   if (!staged) return Failure(staged.error());
-  for (const std::string& prefix : *staged) {
+  for (const auto& entry : *staged) {
+    const std::string& prefix = entry.first;
+    if (entry.second.now.version != entry.second.good) wait.unfinished_prefixes.insert(prefix);
     const auto is_under_it = [&](const std::string& key) { return key.starts_with(prefix); };
     if (std::ranges::any_of(keys, is_under_it)) wait.prefixes.push_back(prefix);
     std::erase_if(wait.unstaged_keys, is_under_it);

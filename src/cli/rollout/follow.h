@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,7 +28,8 @@ class RolloutWait {
 
   std::vector<std::string> prefixes;
   std::optional<Duration> timeout;
-  std::vector<std::string> unstaged_keys{};  // under none of the prefixes
+  std::vector<std::string> unstaged_keys{};     // under none of the prefixes
+  std::set<std::string> unfinished_prefixes{};  // before the write, these did not have their last good values
   // Whether the command's own write is still in force under this prefix. Empty: it has written nothing.
   std::function<Result<bool>(const std::string& prefix)> is_still_written{};
 };

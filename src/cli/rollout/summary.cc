@@ -93,7 +93,9 @@ std::vector<std::string> members_awaited(const api::Rollout& rollout) {
       return (has_turn && !member.note.empty()) || has_failed(member);
     if (rollout.cause == name_of(Rollout::Cause::member_silent))
       return is_any_down_in_plan ? is_down_in_plan(member) : has_turn && is_in_state(member, MemberState::waiting);
-    if (is_after_stages(rollout)) return has_failed(member);
+    const bool has_halted_it =
+        is_down && is_taken_back(rollout) && rollout.now.reason.starts_with(member.name + " ");
+    if (is_after_stages(rollout)) return has_failed(member) || has_halted_it;
     return is_down && !member.departed && has_turn && !is_failure_reported && is_taken_back(rollout);
   });
 }
@@ -177,7 +179,8 @@ std::string rollout_remarks(const api::Rollout& rollout) {
             ": hearsay rollout skip " + prefix + " " + printable(awaited[0]) + "\n";
   if (is_taken_back(rollout) && !rollout.restored_in_part)
     text += "write a better version, or try this one again: hearsay rollout resume " + prefix + "\n";
-  if (is_taken_back(rollout) && !rollout.good.empty() && prefix.starts_with(kFileKeyPrefix))
+  if (is_taken_back(rollout) && !rollout.good.empty() && !is_after_stages(rollout) &&
+      prefix.starts_with(kFileKeyPrefix))
     text += "to return to the last good file: hearsay file rollback NAME\n";
   return text;
 }
