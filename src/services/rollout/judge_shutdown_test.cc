@@ -39,14 +39,17 @@ TEST_F(RolloutWithShutdowns, a_new_machine_allows_as_many_shutdowns_as_those_tha
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
 }
 
-TEST_F(RolloutWithShutdowns, a_member_that_has_shut_down_in_its_soak_is_not_shown_with_the_version) {
+TEST_F(RolloutWithShutdowns, the_version_of_a_member_whose_agent_has_ended_in_its_trial_is_not_known) {
   const auto row = [this] { return with_member_rows(facts, verdict()).members.front(); };
   facts.members.at("a").report.has = facts.members.at("a").report.tried = "new";
-  set("a", Phase::soaking);
   set("a", Presence::departed);
-  EXPECT_EQ(row().version + row().last_tried, "");
-  set("a", Phase::passed);
-  EXPECT_EQ(row().version, "new");
+  for (const Phase phase : {Phase::soaking, Phase::passed}) {
+    set("a", phase);
+    EXPECT_EQ(row().version, "");
+    EXPECT_EQ(row().last_tried, "new");
+  }
+  facts.members.at("a").report.fallback = "new";
+  EXPECT_EQ(row().version, "new") << "it had heard that the rollout is done";
 }
 
 TEST_F(RolloutWithShutdowns, members_that_end_while_they_are_unhealthy_must_not_outnumber_those_that_have_passed) {

@@ -54,11 +54,11 @@ std::string note_of(const Facts& facts, const Participant& member) {
   return report.note;
 }
 
-// Its agent has ended before the last step of its sync. A sync of release 0.4 does not go back without its agent.
-bool has_gone_back_unreported(const Participant& member) {
+// Its agent has ended before its sync, which then goes back unless it is killed first. One of release 0.4 does not.
+bool may_have_gone_back(const Participant& member) {
   const Report& report = member.report;
-  const bool is_unfinished = report.phase == Phase::applying || report.phase == Phase::soaking;
-  return member.has_departed() && is_unfinished && report.can_go_back() && report.format >= kReportFormat;
+  const bool is_on_trial = is_trying(report.phase) && report.fallback != report.tried;
+  return member.has_departed() && is_on_trial && report.can_go_back() && report.format >= kReportFormat;
 }
 
 Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_t stage, bool is_for_all) {
@@ -74,7 +74,10 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
   row.has_departed = member.has_departed();
   // A sync that ends in order goes back by itself.
   if (!member.is_up() && row.version.empty() && !member.report.has_ended) row.last_tried = member.report.tried;
-  if (has_gone_back_unreported(member)) row.version = row.last_tried = "";
+  if (may_have_gone_back(member)) {
+    row.version.clear();
+    row.last_tried = member.report.tried;
+  }
   row.is_excluded = is_this(member.report.excluded);
   if (!is_for_all && row.is_excluded) {
     row.status = MemberState::skipped;
