@@ -42,7 +42,8 @@ Error error_of_other_holder(const std::string& prefix, const std::string& holder
           "stop that, and wait 10 s; if it has died during a task, start it again under the same name"};
 }
 
-// A participant whose agent restarts has no report for a moment, but it keeps its row.
+// A participant whose agent restarts has no report for a moment, but it keeps its row. A suspect may be one that
+// has shut down before this node started.
 std::vector<std::string> members_not_taking_part(const component::Context& context, const Facts& facts,
                                                  const Rollout& rollout) {
   std::set<std::string_view> with_row;
@@ -52,7 +53,7 @@ std::vector<std::string> members_not_taking_part(const component::Context& conte
     std::string name(context.members.name(id));
     const Participant& member = facts.member(name);
     const bool takes_part = member.is_reporting || (with_row.contains(name) && !member.is_barred);
-    if (table::is_up(context.members.row(id).verdict) && !takes_part) names.push_back(std::move(name));
+    if (is_seen(context.members, id) && !takes_part) names.push_back(std::move(name));
   }
   return names;
 }
