@@ -113,6 +113,19 @@ def test_a_member_that_gets_the_tag_of_a_file_tries_it_and_can_halt_it(fleet, tm
     wait_until("it has gone back", lambda: seen(n2) == "1bad1" and rollout(n1)["state"] == "halted", 60)
 
 
+def test_a_member_that_gets_the_tag_of_a_file_counts_as_one_that_has_applied_it(fleet, tmp_path):
+    n1, n2 = fleet.add("--tag", "r=1"), fleet.add()
+    (tmp_path / "conf").write_text("1")
+    run(n1, f"file put {tmp_path}/conf --as web/conf --wait 2")
+    for one in (n1, n2):
+        fleet.sync(one, kind="file")
+    fleet.settle()
+    run(n1, f"file put {tmp_path}/conf --as web/extra --tag r=1 --wait applied")
+    assert "done: 1 member has applied it" in run(n1, "rollout status web --wait")
+    n2.put_tags({"r": "1"})
+    wait_until("it counts", lambda: "done: 2 members have applied it" in run(n1, "rollout status web --wait"), 60)
+
+
 def test_the_last_member_with_the_last_good_file_says_so_when_it_leaves(fleet, tmp_path):
     worker = fleet.add("--set", "ephemeral=true", "--tag", "r=1")
     server = fleet.add()

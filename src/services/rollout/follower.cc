@@ -134,7 +134,7 @@ bool Follower::maybe_ask_for_turn(const RolloutTask& task) {
   Report report = decode<Report>(task.memory);
   if (report.phase != Phase::waiting || !machine_.lacks_part_of(task.version)) return false;
   held_ = report.has = report.fallback = kPartialVersion;
-  report.tried = report.passed = step_.done = "";
+  report.tried = report.passed = report.excluded = step_.done = "";
   report.is_edited = true;
   save(encode(report));
   return true;
