@@ -482,7 +482,7 @@ class Judge {
       if (member.presence == Presence::departed && (member.is_barred || has_begun(phase)))
         return say(State::running, name +
                                        (member.is_barred ? " may no longer take part" : " has left or shut down") +
-                                       "; the next member follows once that one has had time to go back");
+                                       "; the rollout continues once that one has had time to go back");
       std::vector<std::string>& absent = member.has_departed() ? departed : away;
       (member.is_up() ? by_phase[phase == Phase::announced ? Phase::waiting : phase] : absent).push_back(name);
       quiet_for = std::min(quiet_for, member.is_up() ? member.phase_age : member.absent_for);
