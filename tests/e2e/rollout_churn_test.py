@@ -138,6 +138,36 @@ def test_going_back_succeeds_although_the_crash_of_a_new_machine_has_halted_the_
     run(first, "rollout status web --wait", 1)
 
 
+@pytest.mark.parametrize("role, outcome", [("web", "halted in stage 1"), ("none", "whose role cannot halt the version, has seen it fail")])
+def test_an_agent_without_a_sync_tells_the_returning_deployer_of_a_failure(fleet, tmp_path, role, outcome):
+    (tmp_path / "roles.toml").write_text('[[access_role]]\nname = "web"\nwrite = ["rollout:web/"]\n'
+                                         '[[access_role]]\nname = "none"\nwrite = ["service:web"]\n')
+    deployer = fleet.add("--config", tmp_path / "roles.toml")
+    run(deployer, f"identity init --key {tmp_path}/owner.pem")
+    run(deployer, "identity require")
+
+    def invite(role, *flags):
+        invitation = tmp_path / f"invitation{len(fleet.cluster.agents)}"
+        invitation.touch(0o600)
+        invitation.write_text(deployer.ask("invite", "--name", "*", "--role", role).stdout)
+        return fleet.add("--set", f"invitation_file={invitation}", *flags)
+    witness, worker = invite(role), invite("web", "--set", "ephemeral=true")
+    run(deployer, "kv put web/conf 1 --wait 3")
+    fleet.sync(worker, then=f"grep -q bad $HEARSAY_DIR/conf || exit 0; until [ -e {tmp_path}/fail ]; do sleep 0.1; done; exit 1")
+    wait_until("the first version is done", lambda: rollout(deployer)["good"])
+    run(deployer, "kv put web/conf bad")
+    wait_until("the worker tries it", lambda: has(worker) == "bad", 60)
+    deployer.end(signal.SIGTERM)
+    (tmp_path / "fail").touch()
+    wait_until("the witness knows", lambda: "stopping" in rollout(witness)["line"])
+    worker.sync.terminate()
+    worker.sync.wait()
+    worker.end(signal.SIGTERM)
+    wait_until("the worker is forgotten", lambda: worker.name not in witness.members(), 60)
+    deployer.start()
+    wait_until("the deployer knows", lambda: outcome in rollout(deployer)["line"], 60)
+
+
 def test_a_resume_takes_back_the_skip_of_the_only_member(fleet):
     (worker,) = fleet.in_order(1, soak="4s")
     run(worker, "kv put web/conf 3")

@@ -21,12 +21,18 @@ void add_unrecorded_failure(Report& doubts, const Facts& facts, const Verdicts& 
 
 void Doubts::read(const component::Context& context, Facts& facts) const {
   facts.bystander_doubts.clear();
+  facts.unconfirmed_failure.clear();
   const ReadStates question{{doubts_key(facts.prefix)}};
   for (const NodeState& state : answer_in<ReadStates>(services_->read(question, context.now.steady))) {
     if (state.items.empty() || state.member == context.config.name) continue;
     // Otherwise any member could block a rollout.
-    if (permission_of(context, state.member, facts.prefix) == Permission::allowed)
-      facts.bystander_doubts[state.member] = decode<Report>(state.items.front().value);
+    Report doubts = decode<Report>(state.items.front().value);
+    if (permission_of(context, state.member, facts.prefix) == Permission::allowed) {
+      facts.bystander_doubts[state.member] = std::move(doubts);
+    } else if (doubts.lost_in == facts.present.trial() && !doubts.failure.empty()) {
+      facts.unconfirmed_failure =
+          state.member + ", whose role cannot halt the version, has seen it fail (" + doubts.failure + ")";
+    }
   }
 }
 

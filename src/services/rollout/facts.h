@@ -134,6 +134,8 @@ struct Facts {
   bool awaits_former = false;
   std::vector<std::string> own_unheard{};
   std::map<std::string, Report> bystander_doubts{};  // the same of agents without a sync (doubts.h)
+  // A failure of the present version, of which only an agent without the permission tells. It decides nothing.
+  std::string unconfirmed_failure{};
   // See unheard_peers.h. Both say when each member was last up.
   std::map<std::string, WallTime> unheard_peers{};
   std::map<std::string, WallTime> dropped_peers{};

@@ -40,6 +40,8 @@ class Judge {
     out_.needed = static_cast<std::uint32_t>(queue_.needed());
     if (!queue_.order.empty()) out_.stages = static_cast<std::uint32_t>(queue_.ends.size());
     find_state();
+    if (!is_late_ && out_.state == State::blocked && !facts_.unconfirmed_failure.empty())
+      out_.reason += "; " + facts_.unconfirmed_failure + ", so consider `hearsay rollout abort`";
     out_.stages = std::max(out_.stages, out_.stage);  // the members of a failed stage may all be gone
     CHECK(verdict_.may_begin.empty() || verdict_.course == Course::take_turns);
     CHECK((out_.state == State::blocked) == (out_.cause != Cause::none));

@@ -41,6 +41,13 @@ TEST_F(RolloutAfterRestart, it_advises_a_skip_only_while_it_can_name_a_member) {
             std::string::npos);
 }
 
+TEST_F(RolloutAfterRestart, a_failure_that_only_an_agent_without_the_permission_has_seen_is_shown_in_a_block) {
+  facts.unconfirmed_failure = "x has seen it fail";
+  EXPECT_EQ(allowed(), "a");
+  set("abcd", Presence::down);
+  EXPECT_TRUE(verdict().rollout.reason.ends_with("; x has seen it fail, so consider `hearsay rollout abort`"));
+}
+
 TEST_F(RolloutAfterRestart, an_agent_without_a_sync_can_be_the_last_witness_of_a_failure) {
   facts.members.at("a") = {};
   Report& doubts = facts.bystander_doubts["x"];

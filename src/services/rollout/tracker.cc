@@ -10,6 +10,7 @@
 #include "services/kv/questions.h"
 #include "services/readiness/questions.h"
 #include "services/rollout/bystanders.h"
+#include "services/rollout/permission.h"
 #include "services/rollout/plan.h"
 #include "services/rollout/witnesses.h"
 
@@ -213,10 +214,11 @@ void Tracker::judge_again(const Context& context) {
     if (std::exchange(has_new_copy_, false)) copy_version_ = ledger.good().version();
     if (copy_version_ != facts_.good.version) verdicts_.present.due = Verdict::Due::good;
   }
-  note_duty(context.now.steady);
+  note_duty(context);
 }
 
-void Tracker::note_duty(Time now) {
+void Tracker::note_duty(const Context& context) {
+  const Time now = context.now.steady;
   const auto number = [](const Verdict& verdict) { return std::to_string(static_cast<int>(verdict.due)); };
   const bool is_revision = verdicts_.present.due == Verdict::Due::plan;
   const std::string duty =
@@ -232,6 +234,9 @@ void Tracker::note_duty(Time now) {
       (verdict.due == Verdict::Due::halt ? verdict.failure.failure + "; " : "") +
       "no member can write its records: their disks or the store (kv.bytes_max) are full, or those "
       "that may write this prefix are down or have just restarted";
+  if (permission_of(context, context.config.name, facts_.prefix) == Permission::barred)
+    verdict.rollout.reason +=
+        "; the latter do not believe what this agent has seen, because its role lacks rollout:" + facts_.prefix;
 }
 
 std::optional<Duration> Tracker::delay(const Context& context) const {
