@@ -98,7 +98,7 @@ struct Rollout {
   Cause cause = Cause::none;
   std::uint32_t needed = 0;          // how many members must have the version for a success
   bool is_restored_in_part = false;  // it is halted, because the restore of a snapshot has not ended
-  // These have left or shut down while they tried this version, and have not come back.
+  // These have left or shut down while they tried this version, and are not up now.
   std::vector<std::string> ended_in_trial{};
 };
 const char* name_of(Rollout::State state);

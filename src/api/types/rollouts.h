@@ -46,7 +46,7 @@ HEARSAY_STRUCT(Rollout, "The rollouts of one prefix.",
   (Text, cause, "Why it is blocked.", kOmitEmpty, one_of("incomplete too_large too_few_members member_silent member_stuck records")),
   (Count, needed, "How many members must have the version for a success.", kOmitEmpty),
   (bool, restored_in_part, "Whether it is halted because the restore of a snapshot has not ended.", kOmitEmpty),
-  (List<Text>, ended_in_trial, "Members that have left or shut down while they tried this version, and have not come back.", kOmitEmpty));
+  (List<Text>, ended_in_trial, "Members that have left or shut down while they tried this version, and are not up now.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutList, "The prefixes that members apply in stages.",
   (List<Rollout>, rollouts, "By prefix."));
