@@ -35,7 +35,6 @@ class StagedVersions final : public Feature {
 
   void on_started(Place place) override {
     if (!is_used_) return;
-    unwitnessed_.erase(name_of(place));
     if (versions_.empty()) {
       write(place, pick_initial_version(rng_.fork("version")));
       versions_.emplace(kLocalVersion, RolledVersion{"its own files"});
@@ -65,6 +64,9 @@ class StagedVersions final : public Feature {
       has_cluster_stopped_ = true;
       note_unwitnessed_ends(place);
       if (is_told_to_leave(place)) has_leave_failed_ = true;
+    } else if (is_member(place)) {
+      // Not at its start, because it may have returned to another cluster than the one that waits for it.
+      unwitnessed_.erase(name_of(place));
     }
     auto& sync = machines_.at(place).sync;
     if (!is_set_up(place)) sync.reset();  // it has never run, so it saves nothing
