@@ -216,12 +216,13 @@ class Judge {
 
   // An autoscaler ends unhealthy machines in order, and may do so before their time to recover is over. A scale-in
   // can hit a few in that time, too. So they do not halt the version, but still count towards the share that must
-  // pass. REQUIRES: all members of the queue have passed.
+  // pass. As after a failure, a skip alone does not change that.
+  // REQUIRES: all members of the queue have passed.
   std::optional<End> find_unhealthy_majority() const {
     const Plan& plan = run_.plan.value();
     std::vector<std::string> names;
     std::ranges::copy_if(plan.ended_unhealthy, std::back_inserter(names), [this](const std::string& name) {
-      return facts_.member(name).phase_in(trial_) != Phase::passed && !is_skipped(name);
+      return facts_.member(name).phase_in(trial_) != Phase::passed;
     });
     const std::size_t passed = queue_.passed + plan.ended_after_passing;
     if (names.size() <= passed) return std::nullopt;

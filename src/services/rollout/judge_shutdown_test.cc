@@ -75,6 +75,24 @@ TEST_F(RolloutWithShutdowns, members_that_end_while_they_are_unhealthy_must_not_
             "b and c turned unhealthy with the version, and then shut down; it has passed on only 1");
 }
 
+TEST_F(RolloutWithShutdowns,
+       skipping_members_whose_syncs_have_ended_while_they_were_unhealthy_does_not_pass_the_version) {
+  facts.present.plan->stages = "1";
+  set("a", Phase::passed);
+  set("bcdef", Presence::stopped);
+  for (const char* name : {"b", "c", "d", "e", "f"}) {
+    Report& report = facts.members.at(name).report;
+    report.interruptions = 1;
+    report.is_stopped = report.has_turned_unhealthy = true;
+  }
+  facts.present.plan = revise_plan(facts);
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::too_few_members);
+  EXPECT_EQ(with_member_rows(facts, verdict()).members.back().note,
+            "its sync does not run; before, it had turned unhealthy with this version");
+  facts.present.orders.skipped = {"b", "c", "d", "e", "f"};
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
 TEST_F(RolloutWithShutdowns, shutdowns_in_a_later_stage_halt_a_version_too_unless_that_stage_is_the_last) {
   const Facts before = facts;
   for (const char* stages : {"1,2", "1"}) {

@@ -40,7 +40,10 @@ std::string note_of(const Facts& facts, const Participant& member) {
   if (member.is_barred) return "its role does not allow it to take part";
   if (!member.is_known() && !member.end) return "it has no sync, is down, or was removed or revoked";
   const bool has_failed = member.phase_in(run.trial()) == Phase::failed;
-  const std::string failure = has_failed ? "; before: " + report.note : "";
+  const bool was_unhealthy = report.trial == run.trial() && report.has_turned_unhealthy;
+  const std::string failure = has_failed      ? "; before: " + report.note
+                              : was_unhealthy ? "; before, it had turned unhealthy with this version"
+                                              : "";
   if (member.has_departed()) return "it has left or shut down" + failure;
   if (report.is_stopped) return "its sync does not run" + failure;
   if (!has_failed && report.halted_trial == run.trial()) return report.halted_failure;
