@@ -94,7 +94,8 @@ std::vector<std::string> members_awaited(const api::Rollout& rollout) {
     if (rollout.cause == name_of(Rollout::Cause::member_silent))
       return is_any_down_in_plan ? is_down_in_plan(member) : has_turn && is_in_state(member, MemberState::waiting);
     const bool has_halted_it =
-        is_down && is_taken_back(rollout) && rollout.now.reason.starts_with(member.name + " ");
+        is_down && is_taken_back(rollout) &&
+        (rollout.now.reason.starts_with(member.name + " ") || rollout.now.reason.starts_with(member.name + ": "));
     if (is_after_stages(rollout)) return has_failed(member) || has_halted_it;
     return is_down && !member.departed && has_turn && !is_failure_reported && is_taken_back(rollout);
   });
