@@ -93,6 +93,15 @@ TEST_F(RolloutWithShutdowns,
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
 }
 
+TEST_F(RolloutWithShutdowns, new_machines_do_not_lower_the_limit_that_a_scale_in_has_raised) {
+  Plan& plan = facts.present.plan.value();
+  plan.interrupted = {"x", "y", "z"};
+  plan.gone = {"w", "x", "y", "z"};
+  EXPECT_EQ(verdict().due, Verdict::Due::halt) << "one of ten has ended outside its trial";
+  plan.added = {"a", "b", "c", "d", "e", "f"};
+  EXPECT_NE(verdict().due, Verdict::Due::halt);
+}
+
 TEST_F(RolloutWithShutdowns, shutdowns_in_a_later_stage_halt_a_version_too_unless_that_stage_is_the_last) {
   const Facts before = facts;
   for (const char* stages : {"1,2", "1"}) {

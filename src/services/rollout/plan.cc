@@ -337,6 +337,10 @@ std::size_t shutdowns_allowed(const Facts& facts, const Queue& queue) {
   std::set<std::string> fleet = plan.gone;
   fleet.insert(plan.order.begin(), plan.order.end());
   fleet.insert(plan.absent.begin(), plan.absent.end());
+  // Otherwise the machines that replace a fleet would lower the limit that its scale-in has raised.
+  std::erase_if(fleet, [&](const std::string& name) {
+    return plan.added.contains(name) && !plan.gone.contains(name) && !has_returned(facts, name);
+  });
   const auto has_ended_otherwise = [&](const std::string& name) {
     // The plan of a very large fleet does not name all excluded members.
     const bool is_excluded = plan.excluded.contains(name) || facts.member(name).report.excluded == plan.version;

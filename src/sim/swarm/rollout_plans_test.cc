@@ -145,6 +145,7 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
       {777893, "a new machine did not know that the second stage had begun, and allowed too few shutdowns"},
       {819601, "the status had no row for a member that only another member was missing"},
       {838172, "the operator could not skip a member that had returned to another cluster"},
+      {871299, "new machines lowered the limit on shutdowns that a scale-in had raised"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
 }
