@@ -57,11 +57,12 @@ std::string note_of(const Facts& facts, const Participant& member) {
   return report.note;
 }
 
+bool is_on_trial(const Report& report) { return is_trying(report.phase) && report.fallback != report.tried; }
+
 // Its agent has ended before its sync, which then goes back unless it is killed first. One of release 0.4 does not.
 bool may_have_gone_back(const Participant& member) {
   const Report& report = member.report;
-  const bool is_on_trial = is_trying(report.phase) && report.fallback != report.tried;
-  return member.has_departed() && is_on_trial && report.can_go_back() && report.format >= kReportFormat;
+  return member.has_departed() && is_on_trial(report) && report.can_go_back() && report.format >= kReportFormat;
 }
 
 Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_t stage, bool is_for_all) {
@@ -70,8 +71,7 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
   const auto is_this = [&](const std::string& version) { return !version.empty() && version == run.version; };
   Rollout::Member row{.name = name, .stage = stage, .version = member.report.has, .note = note_of(facts, member)};
   row.has_tried = is_this(member.report.tried) || is_this(member.report.has) || member.wiped_in == run.trial();
-  row.is_on_trial =
-      member.is_up() && is_trying(member.report.phase) && member.report.fallback != member.report.tried;
+  row.is_on_trial = member.is_up() && is_on_trial(member.report);
   row.status = member.is_up() ? reported_state(facts, member, is_for_all) : MemberState::down;
   if ((is_for_all ? run.orders.left_out : run.orders.skipped).contains(name)) row.status = MemberState::skipped;
   row.has_departed = member.has_departed();
