@@ -25,8 +25,8 @@ void Doubts::read(const component::Context& context, Facts& facts) const {
   const ReadStates question{{doubts_key(facts.prefix)}};
   for (const NodeState& state : answer_in<ReadStates>(services_->read(question, context.now.steady))) {
     if (state.items.empty() || state.member == context.config.name) continue;
-    // Otherwise any member could block a rollout.
     Report doubts = decode<Report>(state.items.front().value);
+    // Otherwise any member could block or halt a rollout.
     if (permission_of(context, state.member, facts.prefix) == Permission::allowed) {
       facts.bystander_doubts[state.member] = std::move(doubts);
     } else if (doubts.lost_in == facts.present.trial() && !doubts.failure.empty()) {

@@ -15,7 +15,7 @@ class Doubts {
  public:
   explicit Doubts(ServiceRegistry& services) : services_(&services) {}
 
-  // Fills in Facts::bystander_doubts. REQUIRES: the records in `facts` are up to date.
+  // Fills in Facts::bystander_doubts and unconfirmed_failure. REQUIRES: the records in `facts` are up to date.
   void read(const component::Context& context, Facts& facts) const;
   // Publishes this node's doubts if they have changed, and withdraws them when it has none.
   // `due_for`: how long the record that the verdicts call for has been missing.
