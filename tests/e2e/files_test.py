@@ -275,6 +275,7 @@ def test_sync_switches_a_directory_and_runs_its_commands(cluster):
             wait_until("the second version", lambda: runs.read_text() == "\n\n")
             assert (target / "app").read_bytes() == open("/bin/true", "rb").read()
             assert (target / "lib/big").stat().st_ino == inode, "what has not changed is not copied"
+            wait_until("the command has ended", lambda: os.readlink(target / "..told") == os.readlink(target / "..data"))
         finally:
             sync.terminate()
     n2.ask("file", "sync", str(target), "--prefix", "web/", "--once", "--then", f"echo >>{runs}")
