@@ -55,7 +55,7 @@ class GroupService:
         if self.view.leaders.error:
             return  # each further request might wait for a timeout
         duty = coordinator.round if coordinator else self.supporter.answer_doubt
-        for job in (duty, self.naming.name_primary, self.supporter.offer_relief):
+        for job in (duty, self.naming.name_primary, self.supporter.offer_relief, self.supporter.introduce_itself):
             with self.errors:
                 job()
 

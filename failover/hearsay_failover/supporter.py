@@ -1,5 +1,6 @@
 """What every program does for its group, because it may see or reach what the coordinator does not."""
 import time
+from contextlib import suppress
 
 from hearsay_failover.decisions.facts import Address
 from hearsay_failover.decisions.liveness import Opinion
@@ -10,6 +11,7 @@ from hearsay_failover.servers.server import Server
 
 RELIEF_SECONDS = 5  # an offer is valid for this time
 RELIEF_PAUSE_SECONDS = 120  # after an offer that did not move the coordinator, because each costs a lease
+INTRODUCTION_PAUSE_SECONDS = 30  # after the store has refused it
 LOOKUP_SECONDS = 1.5  # by then, this machine gives out the new address, and clients have used the old one
 
 
@@ -19,7 +21,7 @@ class Supporter:
         self.named: Address | None = None
         self.former: dict[Address, float] = {}  # primaries that this machine has named, and when to close their clients
         self.doubt, self.answered = "", ("", False)
-        self.offer_after = 0.0
+        self.offer_after = self.introduce_after = 0.0
 
     def detach_deposed(self) -> None:
         """This needs no lease: it discards no data, and a later promotion of that server closes the connection."""
@@ -39,6 +41,16 @@ class Supporter:
             is_due = view.address in self.former and view.seen > self.former[view.address]
             if is_due and view.follows and self.view.servers.ask(name, Server.close_clients):
                 del self.former[view.address]
+
+    def introduce_itself(self) -> None:
+        """So that a coordinator waits for its opinion. Not during a failover, which a slow disk would delay."""
+        notes, now = self.view.notes, time.monotonic()
+        if not self.view.working_primary() or notes.watched is None or now < self.introduce_after:
+            return
+        with suppress(OSError):  # the coordinator reports a store that refuses writes
+            if not notes.has_program(self.agent.own_name()):
+                self.introduce_after = now + INTRODUCTION_PAUSE_SECONDS
+                notes.note_own_program()
 
     def answer_doubt(self) -> None:
         """Raises OSError if the agent fails."""

@@ -106,6 +106,21 @@ def only_the_replica_is_cut_off(group, primary, replica, witness):
     assert "MASTER MODE enabled" not in replica.log("server.log")
 
 
+def the_replica_is_cut_off_while_the_others_are_slow(group, primary, replica, witness):
+    if group.config:
+        group.let_coordinate(replica)
+        wait_until("it knows of the witness's program", lambda: replica.note(f"program/{witness.name}"))
+    for node in (primary, witness):
+        node.program.send_signal(signal.SIGSTOP)
+    group.part([primary], [replica])
+    time.sleep(2.5 * DOWN_AFTER)
+    for node in (primary, witness):
+        node.program.send_signal(signal.SIGCONT)
+    time.sleep(3 * DOWN_AFTER)
+    group.cluster.heal()
+    assert "MASTER MODE enabled" not in replica.log("server.log")
+
+
 def the_replica_s_machine_is_cut_off_for_a_moment(group, primary, replica, witness, resets=False):
     """For longer than the timeout, and shorter than the coordinator's lease."""
     if group.config:
@@ -154,7 +169,7 @@ def all_write(group, witness):
 
 @pytest.mark.parametrize("accident", [planned_switch, foreign_snapshot_on_a_replica, primary_back_with_an_old_snapshot,
                                       restart_beside_a_stale_replica, restart_just_after_the_link_has_broken, endless_script, primary_hangs,
-                                      only_the_replica_is_cut_off, *SHORT_CUTS])
+                                      only_the_replica_is_cut_off, the_replica_is_cut_off_while_the_others_are_slow, *SHORT_CUTS])
 def test_hearsay_keeps_as_many_writes_as_sentinel_and_strands_no_client(accident, tmp_path):
     library = foreign.debian("python3-redis", with_dependencies=True) / "usr/lib/python3/dist-packages"
     with ThreadPoolExecutor() as threads:

@@ -6,6 +6,7 @@
   switch                  the epoch whose primary a client wants replaced
   relief                  the term whose coordinator another program offers to replace
   doubt, opinion/MEMBER   the coordinator's question whether the primary works, and the answers
+  program/MEMBER          that this member runs a program, from which an answer can be expected
 """
 import json
 import time
@@ -65,6 +66,13 @@ class Notes:
 
     def give(self, opinion: Opinion) -> None:
         self.put(f"opinion/{self.agent.own_name()}", json.dumps(asdict(opinion)), REQUEST_SECONDS)
+
+    def has_program(self, member: str) -> bool:
+        """False also for a program of release 0.4, which does not say so."""
+        return bool(self.get(f"program/{member}"))
+
+    def note_own_program(self) -> None:
+        self.put(f"program/{self.agent.own_name()}", "yes")
 
     def record(self) -> Record:
         return decode_record(self.get("record"))

@@ -14,6 +14,7 @@ from hearsay_failover.servers.errors import symptom_of
 from hearsay_failover.servers.server import Server
 
 OPINION_SECONDS = 2  # for a program that reaches the primary to say so, unless a majority has agreed before
+LATE_OPINION_SECONDS = 8  # the same if it is known to run on a machine that answers; a busy disk delays its note
 SCRIPT_SECONDS = 1  # for a killed script to end
 
 
@@ -103,13 +104,27 @@ class Detector:
             self.is_isolated, self.doubted = False, NEVER  # they are asked again, and get their whole time
             return Verdict.OPEN
         now = time.monotonic()
-        for opinion in opinions:
+        for opinion in opinions.values():
             if opinion.works and symptom_of(self.servers.error_of(name)) is Symptom.SILENT:
                 self.cut_off = now
             elif not opinion.works:
                 self.view.progress.hear_of(opinion.position, now - opinion.seconds_ago, now - opinion.seconds_ago)
-        works = [opinion.works for opinion in opinions]
-        return count_opinions(self.group, len(voters), works, now > self.doubted + OPINION_SECONDS)
+        works = [opinion.works for opinion in opinions.values()]
+        missing = set(voters) - opinions.keys() - {self.view.agent.member}
+        return count_opinions(self.group, len(voters), works, self.are_overdue(missing, works))
+
+    def are_overdue(self, missing: set[str], works: list[bool]) -> bool:
+        """Whether it has waited long enough for the opinions of these voters."""
+        waited = time.monotonic() - self.doubted
+        if waited <= OPINION_SECONDS:
+            return False
+        # The silence of a program that is only slow must not count as agreement.
+        return any(works) or waited > LATE_OPINION_SECONDS or not any(map(self.may_still_answer, sorted(missing)))
+
+    def may_still_answer(self, voter: str) -> bool:
+        with suppress(OSError):
+            return self.view.notes.has_program(voter) and self.reaches_agent(voter)
+        return False
 
     def reaches_majority(self, voters: list[str], primary: str) -> bool:
         """Of the voters' agents. That of the primary is tried last, because it is the most likely to be silent."""
@@ -125,12 +140,13 @@ class Detector:
             return bool(knock(self.view.agent.address_of(name)))
         return False
 
-    def read_opinions(self, voters: list[str]) -> list[Opinion]:
+    def read_opinions(self, voters: list[str]) -> dict[str, Opinion]:
         notes = self.view.notes
         with suppress(OSError):  # a full disk must not stop a failover
             if time.monotonic() > self.doubted + REQUEST_SECONDS:
                 self.doubts, self.doubted = self.doubts + 1, time.monotonic()
                 notes.put("doubt", f"{self.term}.{self.doubts}", REQUEST_SECONDS)
-            opinions = [notes.opinion_of(voter) for voter in voters if voter != self.view.agent.member]
-            return [opinion for opinion in opinions if opinion and opinion.doubt == f"{self.term}.{self.doubts}"]
-        return []
+            opinions = {voter: notes.opinion_of(voter) for voter in voters if voter != self.view.agent.member}
+            return {voter: opinion for voter, opinion in opinions.items()
+                    if opinion and opinion.doubt == f"{self.term}.{self.doubts}"}
+        return {}
