@@ -1,5 +1,7 @@
 #include "services/rollout/doubts.h"
 
+#include <utility>
+
 #include "hearsay/state.h"
 #include "services/rollout/permission.h"
 
@@ -19,12 +21,14 @@ void add_unrecorded_failure(Report& doubts, const Facts& facts, const Verdicts& 
 
 }  // namespace
 
-void Doubts::read(const component::Context& context, Facts& facts) const {
+void Doubts::read(const component::Context& context, Facts& facts) {
   facts.bystander_doubts.clear();
   facts.unconfirmed_failure.clear();
+  if (!std::exchange(may_exist_, false)) return;
   const ReadStates question{{doubts_key(facts.prefix)}};
   for (const NodeState& state : answer_in<ReadStates>(services_->read(question, context.now.steady))) {
     if (state.items.empty() || state.member == context.config.name) continue;
+    may_exist_ = true;
     Report doubts = decode<Report>(state.items.front().value);
     // Otherwise any member could block or halt a rollout.
     if (permission_of(context, state.member, facts.prefix) == Permission::allowed) {

@@ -16,7 +16,9 @@ class Doubts {
   explicit Doubts(ServiceRegistry& services) : services_(&services) {}
 
   // Fills in Facts::bystander_doubts and unconfirmed_failure. REQUIRES: the records in `facts` are up to date.
-  void read(const component::Context& context, Facts& facts) const;
+  void read(const component::Context& context, Facts& facts);
+  // Some member has published or withdrawn its doubts.
+  void note_change() { may_exist_ = true; }
   // Publishes this node's doubts if they have changed, and withdraws them when it has none.
   // `due_for`: how long the record that the verdicts call for has been missing.
   void publish(component::Context& context, const Facts& facts, const Verdicts& verdicts, Duration due_for);
@@ -25,6 +27,7 @@ class Doubts {
  private:
   ServiceRegistry* services_;
   std::string published_;
+  bool may_exist_ = true;  // false saves a look at all members
 };
 
 }  // namespace hearsay::services::rollout

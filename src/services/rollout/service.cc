@@ -183,7 +183,7 @@ void Rollouts::on_published(Context& context, std::string_view member, const std
     if (!key.starts_with(kRolloutReportPrefix)) continue;
     if (key.ends_with(kDoubtsSuffix)) {
       const auto found = trackers_.find(key.substr(0, key.size() - kDoubtsSuffix.size()));
-      if (found != trackers_.end()) found->second.note_change(context);
+      if (found != trackers_.end()) found->second.on_doubts(context);
       continue;
     }
     const std::string name(member);

@@ -68,6 +68,11 @@ void Tracker::on_outcome(const Context& context, const component::Outcome& outco
   note_change(context);
 }
 
+void Tracker::on_doubts(const Context& context) {
+  doubts_.note_change();
+  note_change(context);
+}
+
 bool Tracker::is_deserted() const {
   // A halt is shown until an operator or a new version ends it, also when the fleet is scaled to zero. So is
   // a version whose stages have begun, because the next machines would continue with it.

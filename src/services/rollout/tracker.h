@@ -25,6 +25,7 @@ class Tracker {
   void on_report(const Context& context, const std::string& member, std::optional<Report> report);
   void on_key(const Context& context, const std::string& key);
   void on_outcome(const Context& context, const component::Outcome& outcome);
+  void on_doubts(const Context& context);
   void note_change(const Context& context);
   void on_time(Context& context);
   Time next_deadline() const { return std::min(due_, census_.next_deadline()); }
