@@ -321,8 +321,9 @@ bool is_seen(const table::MemberTable& members, const std::string& name) {
 bool has_shut_down(const table::MemberTable& members, MemberId id, const Facts& facts,
                    const FormerParticipants& former) {
   if (members.has_said_farewell(id)) return true;
-  return members.row(id).verdict == table::Verdict::dead &&
-         former.has_ended(facts.prefix, std::string(members.name(id)));
+  // The last members of a zone are never declared failed.
+  const bool is_down = members.row(id).verdict == table::Verdict::dead || members.is_unreachable(id);
+  return is_down && former.has_ended(facts.prefix, std::string(members.name(id)));
 }
 
 bool is_only_saved(const Context& context, const std::string& name) {

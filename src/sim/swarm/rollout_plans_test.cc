@@ -146,6 +146,7 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
       {819601, "the status had no row for a member that only another member was missing"},
       {838172, "the operator could not skip a member that had returned to another cluster"},
       {871299, "new machines lowered the limit on shutdowns that a scale-in had raised"},
+      {887549, "a member waited for an agent whose zone had shut down, although another had heard that"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
 }
