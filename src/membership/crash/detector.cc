@@ -140,14 +140,15 @@ void Detector::say_goodbye(Context& context) {
   const std::size_t watchers = lifelines_.inbound();
   lifelines_.say_goodbye(context, true);
   ends_until_ = context.after(context.config.crash.pause_max);
-  if (watchers >= kWatchers || members.up() <= 1 || !context.config.crash.watch) return;
+  if (members.up() <= 1 || !context.config.crash.watch) return;
   const std::string& self = context.config.name;
   const wire::Excuse farewell{self, self, Incarnation{members.self_row().incarnation}, true};
   // Nobody watches a member in its first second, so it tells some others itself.
-  for (const MemberId peer : likeliest_listeners(context, Reach::own_zone))
-    context.out.send_bare(component::direct_peer(members, peer), farewell);
-  if (watchers > 0) return;
-  // It may be the last one of its zone, or the others there may be too new to know a gateway that runs.
+  if (watchers < kWatchers) {
+    for (const MemberId peer : likeliest_listeners(context, Reach::own_zone))
+      context.out.send_bare(component::direct_peer(members, peer), farewell);
+  }
+  // The others of its zone may be ending too, or be too new to know a gateway that runs.
   for (const MemberId peer : likeliest_listeners(context, Reach::other_zones))
     context.out.send_bare(component::direct_peer(members, peer), farewell);
 }
