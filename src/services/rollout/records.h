@@ -58,7 +58,7 @@ struct Report {
   bool is_held_up = false;            // it cannot begin yet, and `note` says why
   bool is_stuck = false;              // ... and that needs an operator
   bool is_stopped = false;            // its sync does not run
-  bool has_ended = false;             // its sync was told to end, or its agent leaves
+  bool has_ended = false;             // its sync was told to end, or its agent leaves or shuts down
   bool has_turned_unhealthy = false;  // in this trial, and has not recovered yet
   std::uint32_t interruptions = 0;    // of this trial, by an end or a restart
   std::uint32_t repeats = 0;          // of tasks, ever; it is a part of their ids, so it is never reset

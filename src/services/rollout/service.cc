@@ -26,12 +26,6 @@ bool may_take_part(const component::Context& context, std::string_view member, c
   return certificate != nullptr && context.keys->permits(*certificate, {trust::Resource::rollout, prefix});
 }
 
-// Anybody can declare that a member has left, but only the member can say so in its report.
-Report as_published(const component::Context& context, Report report) {
-  report.has_ended = report.has_ended || table::is_leaving_or_left(context.members.self_row());
-  return report;
-}
-
 bool may_have_started(const component::Outcome& outcome) {
   return outcome.after == Status::alive && (outcome.appeared || outcome.raised || outcome.before != Status::alive ||
                                             outcome.what == MemberChange::What::restarted);
@@ -80,9 +74,20 @@ void Rollouts::track_recorded_prefixes(const std::vector<std::string>& changed_k
   }
 }
 
-void Rollouts::publish(Context& context, const Report& report) {
-  const StateWrite write{report_key(report.prefix), encode(as_published(context, report)),
-                         report.is_stopped ? kStoppedShown : Duration{}};
+// Anybody can declare that a member has left, but only the member can say so in its report. A shutdown stands
+// there, too, because a new member may get that report from others, and meet no witness of the hand-over.
+Report Rollouts::report_to_publish(const Context& context, const Session& session) const {
+  Report report = session.report();
+  const bool shuts_down =
+      life_ == Life::shutting_down &&
+      (report.phase == Phase::failed || session.can_vouch_for_end(trackers_.at(report_key(report.prefix)).facts()));
+  report.has_ended = report.has_ended || shuts_down || table::is_leaving_or_left(context.members.self_row());
+  return report;
+}
+
+void Rollouts::publish(Context& context, const Session& session) {
+  const Report report = report_to_publish(context, session);
+  const StateWrite write{report_key(report.prefix), encode(report), report.is_stopped ? kStoppedShown : Duration{}};
   registry_->on_command(context, Ask(CommandId{}, WriteState{{write}, true, true}));
 }
 
@@ -115,8 +120,8 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
   const RolloutTask task = session.step(context.now.steady, step, tracker->facts(), tracker->verdicts());
   const auto own = tracker->facts().members.find(self);
   if (is_new || own == tracker->facts().members.end() || !own->second.is_reporting ||
-      is_news(own->second.report, as_published(context, session.report())))
-    publish(context, session.report());
+      is_news(own->second.report, report_to_publish(context, session)))
+    publish(context, session);
   done<StepRollout>(context, id, task);
 }
 
@@ -205,7 +210,7 @@ void Rollouts::end_barred_sessions(Context& context) {
     const bool is_allowed = own != nullptr && trust::allows(own->role, {trust::Resource::rollout, prefix});
     if (is_allowed || session.report().is_stopped) continue;
     session.on_barred();
-    publish(context, session.report());
+    publish(context, session);
   }
 }
 
@@ -359,7 +364,7 @@ void Rollouts::on_outcome(Context& context, const component::Outcome& outcome) {
   note_departure(context, outcome);
   if (context.members.is_self(outcome.member) && outcome.before == Status::alive &&
       outcome.after != Status::alive) {
-    for (const auto& [prefix, session] : sessions_) publish(context, session.report());
+    for (const auto& [prefix, session] : sessions_) publish(context, session);
   }
   const bool has_joined_again = outcome.before != Status::alive && outcome.after == Status::alive;
   if (context.members.is_self(outcome.member) && has_joined_again && life_ != Life::running) begin_new_run(context);
@@ -392,7 +397,7 @@ void Rollouts::on_time(Context& context) {
     if (was_paused) session.extend(context.now.steady);
     if (context.now.steady < session.deadline()) continue;
     session.on_silence(trackers_.at(report_key(prefix)).facts().good.version);
-    publish(context, session.report());
+    publish(context, session);
   }
   for (auto& [name, tracker] : trackers_) tracker.on_time(context);
   end_deserted_trackers(context);

@@ -55,7 +55,8 @@ class Rollouts final : public Service {
   // No report leads to a prefix whose members are all gone, so its keys must. Such a tracker ends again unless the
   // present version is halted, or its stages are unfinished.
   void track_recorded_prefixes(const std::vector<std::string>& changed_keys);
-  void publish(Context& context, const Report& report);
+  Report report_to_publish(const Context& context, const Session& session) const;
+  void publish(Context& context, const Session& session);
 
   // In service_hand_over.cc.
   void begin_new_run(Context& context);

@@ -60,6 +60,8 @@ void Rollouts::on_command(Context& context, CommandId id, const HandOverRollouts
   maybe_save_ends(context);
   if (command.is_leaving) {
     for (auto& [key, tracker] : trackers_) tracker.maybe_add_newcomers_to_plan(context);
+  } else {
+    for (const auto& [prefix, session] : sessions_) publish(context, session);
   }
   hand_over_.begin(context, id, command, command.is_leaving ? error_of_unheard_leave(context) : std::nullopt);
   continue_hand_over(context);
@@ -70,7 +72,7 @@ void Rollouts::begin_new_run(Context& context) {
   life_ = Life::running;
   for (auto& [prefix, session] : sessions_) {
     session.on_start(context.now.wall);
-    publish(context, session.report());
+    publish(context, session);
   }
 }
 
