@@ -88,10 +88,13 @@ void EndWitness::on_sighting(const Context& context, MemberId id, const Particip
 bool EndWitness::on_told(const Context& context, MemberId id, const Participant& member, const OrderlyEnd& end) {
   const Report& report = member.report;
   const bool has_open_trial = has_begun(report.phase) && !has_ended_in_order_;
-  const bool is_of_last_run = end.run == report.started || (end.run > report.started && !has_open_trial);
+  // A run may be too short for its reports to spread.
+  const bool covers_both_runs = end.run_before != 0 && end.run_before == report.started;
+  const bool is_of_last_run =
+      end.run == report.started || covers_both_runs || (end.run > report.started && !has_open_trial);
   if (!member.is_known() || !end.is_announced || !is_of_last_run) return false;
   // This node has only missed the farewell before that restart.
-  if (crash_ == Crash::unreported && end.run == report.started) crash_ = Crash::none;
+  if (covers_both_runs || (crash_ == Crash::unreported && end.run == report.started)) crash_ = Crash::none;
   if (crash_ != Crash::none) return false;
   has_ended_in_order_ = has_vouched_for_end_ = true;
   if (!has_taken_effect(context, id, end)) return false;

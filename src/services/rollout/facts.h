@@ -30,6 +30,8 @@ struct OrderlyEnd {
   // The member has said so itself. Otherwise this is what some node has concluded, which another one that knows
   // more must not believe.
   bool is_announced = false;
+  // The member says that this run, its previous one, has ended in order, too. 0: nothing is known of that.
+  std::uint64_t run_before = 0;
 };
 
 struct Participant {

@@ -36,6 +36,7 @@ void KnownEnds::remember(const std::string& prefix, const std::string& name, con
   if (!known || end.run > known->run) entry = {{.run = end.run}, now.wall - ago, now.steady - ago};
   entry.end.has_left = entry.end.has_left || end.has_left;
   entry.end.is_announced = entry.end.is_announced || end.is_announced;
+  entry.end.run_before = std::max(entry.end.run_before, end.run_before);
   entry.needed_at = now.wall;
 }
 

@@ -310,7 +310,10 @@ std::optional<OrderlyEnd> Roster::known_end(const Context& context, const Facts&
 std::optional<OrderlyEnd> Roster::end_of(const Context& context, const Facts& facts,
                                          const std::string& name) const {
   const std::optional<OrderlyEnd>& end = facts.member(name).end;
-  return end ? end : known_end(context, facts, name);
+  if (!end) return known_end(context, facts, name);
+  // Others may have seen the next run come and go without a report, and need the member's word on both.
+  const auto told = former_->ends().find(facts.prefix, name, context.now);
+  return told && told->run_before != 0 && told->run_before == end->run ? told : end;
 }
 
 std::optional<OrderlyEnd> Roster::find_end(const Context& context, const Facts& facts,

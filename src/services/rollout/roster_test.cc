@@ -216,6 +216,17 @@ TEST_F(RolloutRosterInTrial, a_told_end_does_not_excuse_the_next_run) {
   EXPECT_FALSE(roster.end_of(context(), facts, "n2"));
 }
 
+TEST_F(RolloutRosterInTrial, the_end_of_a_run_without_a_report_explains_the_one_before_only_if_the_member_says_so) {
+  hear(table::DeadClaim{"n2", Incarnation{1}, "n3"});
+  tell("n2", {.run = 8, .is_announced = true});
+  EXPECT_TRUE(halts());
+  tell("n2", {.run = 9, .is_announced = true, .run_before = 6});
+  EXPECT_TRUE(halts()) << "its disk is a backup";
+  tell("n2", {.run = 10, .is_announced = true, .run_before = 7});
+  EXPECT_FALSE(halts());
+  EXPECT_EQ(roster.end_of(context(), facts, "n2").value().run_before, 7U);
+}
+
 TEST_F(RolloutRosterInTrial, a_node_is_cut_off_only_if_its_last_peer_has_fallen_silent) {
   const auto is_cut_off_after = [&](auto claim) {
     steady += std::chrono::seconds(1);

@@ -119,8 +119,10 @@ EndsByPrefix Rollouts::ends_to_hand_over(const Context& context) {
   EndsByPrefix ends = ends_of_others(context);
   for (const auto& [prefix, session] : sessions_) {
     if (!session.can_vouch_for_end(trackers_.at(report_key(prefix)).facts())) continue;
-    ends[prefix][context.config.name] = {
-        .run = session.report().started, .has_left = life_ == Life::leaving, .is_announced = true};
+    ends[prefix][context.config.name] = {.run = session.report().started,
+                                         .has_left = life_ == Life::leaving,
+                                         .is_announced = true,
+                                         .run_before = session.orderly_run_before()};
   }
   std::erase_if(ends, [](const auto& entry) { return entry.second.empty(); });
   return ends;

@@ -160,6 +160,7 @@ void Session::judge_crash(const Input& in) {
 void Session::on_start(WallTime now) {
   const auto unix_ms = std::max<std::int64_t>(now.time_since_epoch() / std::chrono::milliseconds(1), 0);
   running_since_ = kNever;
+  orderly_run_before_ = report_.has_ended ? report_.started : 0;
   report_.resumed_from = report_.first_start();
   report_.started = std::max(report_.started + 1, static_cast<std::uint64_t>(unix_ms));
 }

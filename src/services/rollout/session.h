@@ -42,6 +42,8 @@ class Session {
   void on_barred();
   // Whether others may continue without this member on its mere word that it ends. They may lack its report.
   bool can_vouch_for_end(const Facts& facts) const;
+  // See OrderlyEnd::run_before.
+  std::uint64_t orderly_run_before() const { return orderly_run_before_; }
   Time deadline() const { return deadline_; }
   // This node was paused, so it could take no steps.
   void extend(Time now) { deadline_ = std::max(deadline_, later(now, kStepMax)); }
@@ -95,13 +97,14 @@ class Session {
   Time goes_back_at_ = kNever;  // the program, if this node is paused and answers no step until then
   std::string next_;            // see RolloutTask::next
   Time deadline_ = kNever;
-  Time task_deadline_ = kNever;             // heartbeats do not move it
-  Time task_given_at_{};                    // the first time
-  bool has_done_a_task_ = false;            // the process that took the last step
-  Time running_since_ = kNever;             // the first step after the last start
-  Time since_{};                            // of the phase
-  Time has_since_{};                        // the version in Report::has
-  Time heard_at_{};                         // without a turn, a version is applied no earlier
+  Time task_deadline_ = kNever;   // heartbeats do not move it
+  Time task_given_at_{};          // the first time
+  bool has_done_a_task_ = false;  // the process that took the last step
+  Time running_since_ = kNever;   // the first step after the last start
+  Time since_{};                  // of the phase
+  Time has_since_{};              // the version in Report::has
+  Time heard_at_{};               // without a turn, a version is applied no earlier
+  std::uint64_t orderly_run_before_ = 0;
   bool has_crashed_after_passing_ = false;  // and it is not yet known whether that counts
   bool has_read_store_ = false;
   Time crash_judged_by_ = kNever;

@@ -48,11 +48,11 @@ void send_answer(Context& context, StreamId stream, ByteView message) {
 
 wire::RolloutEnds::Member to_wire(std::string_view name, const OrderlyEnd& end) {
   const auto seconds = std::clamp<std::int64_t>(end.ago / std::chrono::seconds(1), 0, UINT32_MAX);
-  return {name, end.run, static_cast<std::uint32_t>(seconds), end.has_left, end.is_announced};
+  return {name, end.run, static_cast<std::uint32_t>(seconds), end.has_left, end.is_announced, end.run_before};
 }
 
 OrderlyEnd from_wire(const wire::RolloutEnds::Member& told) {
-  return {told.run, std::chrono::seconds(told.seconds_ago), told.has_left, told.is_announced};
+  return {told.run, std::chrono::seconds(told.seconds_ago), told.has_left, told.is_announced, told.run_before};
 }
 
 }  // namespace hearsay::services::rollout
