@@ -17,8 +17,12 @@ void Reap::on_outcome(Context& context, const Outcome& outcome) {
   watch_if_stopped(context, outcome.member);
   limit_joins_during_cuts(context, outcome);
   if (!context.members.contains(outcome.member) || table::is_up(outcome.verdict)) {
+    // A member that has restarted or refuted has shown that it lives, although its status is the same.
+    const Time kept_until = outcome.raised                    ? context.after(kUnreachableEphemeralKept)
+                            : outcome.before == outcome.after ? time_to_forget(outcome.member)
+                                                              : Time{};
     cancel(outcome.member);
-    if (context.members.contains(outcome.member)) watch_if_unreachable(context, outcome.member);
+    if (context.members.contains(outcome.member)) watch_if_unreachable(context, outcome.member, kept_until);
   } else if (!context.members.is_self(outcome.member) && outcome.before != outcome.after) {
     schedule(context, outcome.member, outcome.after);
   }
@@ -29,7 +33,7 @@ void Reap::on_outcome(Context& context, const Outcome& outcome) {
 
 void Reap::on_zone_changed(Context& context) {
   for (const MemberId id : context.members.order()) {
-    watch_if_unreachable(context, id);
+    watch_if_unreachable(context, id, time_to_forget(id));
     watch_if_stopped(context, id);
     if (!context.members.is_unreachable(id)) joined_during_cut_.cancel(id);
   }
@@ -63,8 +67,10 @@ void Reap::watch_if_stopped(const Context& context, MemberId member) {
     overdue_.set(member, context.after(kFarewellOverdue * context.config.crash.pause_max));
 }
 
+Time Reap::time_to_forget(MemberId member) const { return early_.is_set(member) ? early_.at(member) : Time{}; }
+
 // Only its own zone can declare a member failed. If that zone has gone as a whole, nobody ever will.
-void Reap::watch_if_unreachable(Context& context, MemberId member) {
+void Reap::watch_if_unreachable(Context& context, MemberId member, Time kept_until) {
   const table::MemberTable& members = context.members;
   if (!members.is_far(member) || !table::is_up(members.row(member).verdict)) return;
   if (members.is_unreachable(member) && table::status_of(members.row(member)) == Status::leaving)
@@ -74,7 +80,7 @@ void Reap::watch_if_unreachable(Context& context, MemberId member) {
     // One that has joined since the cut may bring its zone back. If it were forgotten at once, each echo of its
     // join would add it again.
     const Time since = std::max(*cut_off_since, members.row(member).status_since);
-    early_.set(member, std::max(context.now.steady, later(since, kUnreachableEphemeralKept)));
+    early_.set(member, std::max({context.now.steady, kept_until, later(since, kUnreachableEphemeralKept)}));
   } else {
     early_.cancel(member);
   }

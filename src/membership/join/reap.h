@@ -40,7 +40,9 @@ class Reap {
 
  private:
   void cancel(MemberId member);
-  void watch_if_unreachable(component::Context& context, MemberId member);
+  // When an ephemeral member is due to be forgotten; Time{} if it is not.
+  Time time_to_forget(MemberId member) const;
+  void watch_if_unreachable(component::Context& context, MemberId member, Time kept_until);
   void watch_if_stopped(const component::Context& context, MemberId member);
   void limit_joins_during_cuts(component::Context& context, const component::Outcome& outcome);
   void schedule(const component::Context& context, MemberId member, Status status);

@@ -2,6 +2,7 @@
 
 #include <deque>
 
+#include "membership/component/ephemeral.h"
 #include "support/component_fixture.h"
 
 namespace hearsay::join {
@@ -89,6 +90,29 @@ TEST_F(ReapTest, members_that_join_a_zone_which_stays_cut_off_do_not_pile_up_wit
   EXPECT_EQ(table->count(Status::left), 2u);
   EXPECT_EQ(table::status_of(table->row(id("job1"))), Status::left);
   EXPECT_TRUE(table->is_unreachable(id("job0"))) << "it was there before the cut";
+}
+
+TEST_F(ReapTest, an_ephemeral_member_that_restarts_in_a_zone_which_is_cut_off_gets_its_whole_time_again) {
+  config.zone = "servers";
+  rebuild();
+  const Bytes tags = wire::encode_tags({{std::string(kEphemeralTag), "yes"}});
+  table::AliveClaim job = alive("job", 1, 2);
+  job.meta = tags;
+  table->set_zone(submit(job).member, "jobs", true, std::nullopt);
+  table->set_cut_off("jobs", steady);
+  const auto pass = [&](Duration time) {
+    auto now_context = context();
+    reap.on_zone_changed(now_context);
+    steady += time;
+    run();
+  };
+  pass(kUnreachableEphemeralKept - std::chrono::seconds(1));
+  job.incarnation = Incarnation{17};
+  say(job);
+  pass(kUnreachableEphemeralKept - std::chrono::seconds(1));
+  EXPECT_TRUE(table->find("job").valid());
+  pass(std::chrono::seconds(1));
+  EXPECT_FALSE(table->find("job").valid());
 }
 
 }  // namespace
