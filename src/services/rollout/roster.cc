@@ -327,7 +327,8 @@ std::optional<OrderlyEnd> Roster::find_end(const Context& context, const Facts& 
   // A failure must be recorded as a halt, and only the report has it.
   const bool has_failed = member.phase_in(facts.present.trial()) == Phase::failed;
   // A barred member may yet die of the version, until it has gone back or has ended.
-  const bool may_still_try = member.is_barred && member.absent_for < kAbsentWait && !witness.has_said_farewell();
+  const bool may_still_try = member.is_barred && member.absent_for < kAbsentWait && !witness.has_said_farewell() &&
+                             !witness.has_vouched_for_end();
   if (member.presence != Presence::departed || has_failed || may_still_try) return std::nullopt;
   return OrderlyEnd{.run = report.started,
                     .ago = member.absent_for,

@@ -101,8 +101,16 @@ std::optional<Error> Rollouts::error_of_unheard_leave(const Context& context) {
 // Without a witness that keeps running, only its own disk can tell the next run how the others have ended. Members
 // that stop at the same moment learn that from each other during their shutdowns.
 void Rollouts::maybe_save_ends(Context& context) {
-  if (life_ == Life::shutting_down && context.config.kv.keep && is_last_running(context, departures_))
-    write_last_records(context, ends_of_others(context));
+  if (life_ != Life::shutting_down || !context.config.kv.keep) return;
+  EndsByPrefix ends = ends_of_others(context);
+  if (is_last_running(context, departures_)) return write_last_records(context, std::move(ends));
+  // A barred member cannot report when it returns, so its witnesses would forget the end, and learn nothing new.
+  for (auto& [key, tracker] : trackers_) {
+    const Facts& facts = tracker.facts();
+    EndsByName& of_barred = ends[facts.prefix];
+    std::erase_if(of_barred, [&](const auto& entry) { return !facts.member(entry.first).is_barred; });
+    if (!of_barred.empty()) tracker.write_last_records(context, of_barred);
+  }
 }
 
 void Rollouts::write_last_records(Context& context, EndsByPrefix ends) {
