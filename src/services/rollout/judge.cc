@@ -218,17 +218,17 @@ class Judge {
   // can hit a few in that time, too. So they do not halt the version, but still count towards the share that must
   // pass. As after a failure, a skip alone does not change that.
   // REQUIRES: all members of the queue have passed.
-  std::optional<End> find_unhealthy_majority() const {
-    const Plan& plan = run_.plan.value();
+  std::optional<End> find_unhealthy_majority(const Plan& plan) const {
     std::vector<std::string> names;
     std::ranges::copy_if(plan.ended_unhealthy, std::back_inserter(names), [this](const std::string& name) {
       return facts_.member(name).phase_in(trial_) != Phase::passed;
     });
     const std::size_t passed = queue_.passed + plan.ended_after_passing;
     if (names.size() <= passed) return std::nullopt;
-    return failure_of("", some_of(names, "", "") +
-                              " turned unhealthy with the version, and then shut down; it has passed on only " +
-                              std::to_string(passed));
+    return failure_of("",
+                      some_of(names, "", "") +
+                          " turned unhealthy with the version before a shutdown or a skip; it has passed on only " +
+                          std::to_string(passed));
   }
 
   void halt(const End& failure) {
@@ -260,11 +260,12 @@ class Judge {
   }
 
   void follow_plan() {
-    if (revise_plan(facts_, queue_) != run_.plan) verdict_.due = Due::plan;
+    const Plan revised = revise_plan(facts_, queue_);
+    if (revised != run_.plan) verdict_.due = Due::plan;
     const auto is_up = [this](const std::string& name) { return facts_.member(name).is_up(); };
     const bool have_all_passed = queue_.passed == queue_.order.size() && std::ranges::all_of(queue_.order, is_up);
     if (!have_all_passed || queue_.passed < queue_.needed()) return give_turns();
-    if (const auto failure = find_unhealthy_majority()) return halt(*failure);
+    if (const auto failure = find_unhealthy_majority(revised)) return halt(*failure);
     out_.stage = out_.stages;
     verdict_.due = Due::good;
     say(State::running, "all have passed, and the result is being recorded");

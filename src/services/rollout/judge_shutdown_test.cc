@@ -72,7 +72,7 @@ TEST_F(RolloutWithShutdowns, members_that_end_while_they_are_unhealthy_must_not_
   EXPECT_EQ(outcome("abc", "def", "a"), Verdict::Due::good);
   EXPECT_EQ(outcome("a", "bc", "a"), Verdict::Due::halt);
   EXPECT_EQ(verdict().failure.failure,
-            "b and c turned unhealthy with the version, and then shut down; it has passed on only 1");
+            "b and c turned unhealthy with the version before a shutdown or a skip; it has passed on only 1");
 }
 
 TEST_F(RolloutWithShutdowns,
@@ -91,6 +91,20 @@ TEST_F(RolloutWithShutdowns,
             "its sync does not run; before, it had turned unhealthy with this version");
   facts.present.orders.skipped = {"b", "c", "d", "e", "f"};
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(RolloutWithShutdowns, unhealthy_members_count_even_if_they_are_skipped_before_the_plan_has_noted_them) {
+  facts.present.plan->stages = "1";
+  set("a", Phase::passed);
+  facts.present.orders.skipped = {"b", "c", "d", "e", "f"};
+  facts.members.at("b").report.has_turned_unhealthy = true;
+  set("bc", Phase::waiting);
+  EXPECT_EQ(verdict().due, Verdict::Due::good);
+  facts.members.at("c").report.has_turned_unhealthy = true;
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+  facts.present.plan = revise_plan(facts);
+  facts.members.erase("c");
+  EXPECT_EQ(verdict().due, Verdict::Due::halt) << "a new machine has only the plan";
 }
 
 TEST_F(RolloutWithShutdowns, new_machines_do_not_lower_the_limit_that_a_scale_in_has_raised) {

@@ -71,6 +71,7 @@ class Revision {
     if (!dropped.empty()) plan_.largest_stage = static_cast<std::uint32_t>(largest_stage_reached(facts_, queue_));
     std::erase_if(plan_.order, [&](const std::string& name) { return dropped.contains(name); });
     for (const std::string& name : dropped) plan_.started.erase(name);
+    note_unhealthy_skipped_members();
     note_restarts();
     add_outsiders();
     stop_counting_the_departed();
@@ -142,6 +143,15 @@ class Revision {
     if (report.passed == plan_.version) return;
     (is_last_stage ? plan_.interrupted_last : plan_.interrupted).insert(name);
     if (report.has_turned_unhealthy) plan_.ended_unhealthy.insert(name);
+  }
+
+  // They are no longer in the queue, so no later end of theirs would be noted.
+  void note_unhealthy_skipped_members() {
+    for (const std::string& name : facts_.present.orders.skipped) {
+      const Report& report = facts_.member(name).report;
+      if (report.trial == trial_ && report.has_turned_unhealthy && report.passed != plan_.version)
+        plan_.ended_unhealthy.insert(name);
+    }
   }
 
   // A silent member may have applied the version on the other side of a partition, or have died of it.
