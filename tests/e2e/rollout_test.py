@@ -407,10 +407,13 @@ def test_the_command_fails_if_one_of_its_prefixes_is_halted_and_replaced(fleet, 
         fleet.processes.append(subprocess.Popen([*one.prefix, HEARSAY, *words], env=one.environment()))
     wait_until("both have a good version", lambda: run(one, "rollout status").count("done") == 2)
     with ThreadPoolExecutor() as pool:
-        said = pool.submit(run, one, f"kv put prod/ --dir {tmp_path}/repo --wait applied", 1)
+        said = pool.submit(run, one, f"kv put prod/ --dir {tmp_path}/repo --wait applied --format json", 1)
         wait_until("it is halted", lambda: "halted" in run(one, "rollout status"))
         run(one, "kv put prod/web/conf 1")
     assert "halted" in said.result() and "done: 1 member" in said.result()
+    answer, _ = json.JSONDecoder().raw_decode(said.result())
+    assert [result["outcome"] for result in answer["results"]] in (["applied", "halted"], ["applied", "replaced"])
+    assert [now["version"] == now["good"] for now in answer["rollouts"]] == [True, True], "it has the latest status"
 
 
 def test_the_reason_of_a_halt_has_the_output_of_a_long_command_in_whole_characters(fleet):

@@ -230,11 +230,20 @@ class FollowedRollout {
   Clock::time_point running_at_ = began_;
 };
 
-boost::json::value json_of_followed(const std::vector<FollowedRollout>& rollouts) {
+// One prefix may have had its outcome long before another.
+api::Rollout latest_status(const ApiClient& client, const FollowedRollout& followed) {
+  const std::string& prefix = followed.last().now.prefix;
+  if (prefix.empty()) return followed.last();
+  const auto all = client.call(api::kListRollouts, {prefix});
+  const bool is_listed = all && !all->rollouts.empty() && all->rollouts[0].now.prefix == prefix;
+  return is_listed ? all->rollouts[0] : followed.last();
+}
+
+boost::json::value json_of_followed(const ApiClient& client, const std::vector<FollowedRollout>& rollouts) {
   api::RolloutList all;
   boost::json::array results;
   for (const FollowedRollout& rollout : rollouts) {
-    all.rollouts.push_back(rollout.last());
+    all.rollouts.push_back(rollouts.size() > 1 ? latest_status(client, rollout) : rollout.last());
     results.push_back(rollout.result());
   }
   boost::json::value json = api::to_json(all);
@@ -330,7 +339,7 @@ int RolloutWait::follow(const ApiClient& client, std::string_view command, bool 
   }
   if (is_still_written && std::ranges::any_of(rollouts, &FollowedRollout::is_unconfirmed))
     terminal.err(kNotAskedWarning);
-  if (json) print_json(terminal, json_of_followed(rollouts));
+  if (json) print_json(terminal, json_of_followed(client, rollouts));
   int status = kDone;
   for (const FollowedRollout& rollout : rollouts) {
     if (const auto& error = rollout.error()) status = report(terminal, command, *error);
