@@ -15,6 +15,7 @@ using NumbersByName = std::map<std::string, std::uint64_t>;
 
 // Released reports have no field for a failed rollback, so this is a part of their format and must not be reworded.
 constexpr const char* kFailedRollbackMark = "going back has failed, too: ";
+constexpr std::string_view kEarlierNoteMark = "; before: ";
 
 }  // namespace
 
@@ -35,8 +36,14 @@ std::string id_of(std::initializer_list<std::string_view> texts) {
 
 void note_failed_rollback(Report& report, const std::string& error) {
   if (!report.note.starts_with(kFailedRollbackMark))
-    report.note =
-        kFailedRollbackMark + base::with_ellipsis(error, kReasonBytesMax / 2) + "; before: " + report.note;
+    report.note = kFailedRollbackMark + base::with_ellipsis(error, kReasonBytesMax / 2).append(kEarlierNoteMark) +
+                  report.note;
+}
+
+void forget_failed_rollback(Report& report) {
+  const std::size_t mark = report.note.find(kEarlierNoteMark);
+  if (report.note.starts_with(kFailedRollbackMark) && mark != std::string::npos)
+    report.note.erase(0, mark + kEarlierNoteMark.size());
 }
 
 const char* name_of(Phase phase) {

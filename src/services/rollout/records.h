@@ -132,6 +132,7 @@ struct Report {
 
 // Adds to the note that the member could not go back either. Only the first such error is kept.
 void note_failed_rollback(Report& report, const std::string& error);
+void forget_failed_rollback(Report& report);
 
 // Whether the others must hear this report. Each costs every member a rumor.
 bool is_news(const Report& published, Report present);

@@ -13,4 +13,13 @@ TEST(RolloutRecords, a_failed_rollback_that_a_release_has_saved_is_not_noted_aga
   EXPECT_EQ(report.note, note);
 }
 
+TEST(RolloutRecords, a_failed_rollback_is_forgotten_when_it_succeeds) {
+  Report report{.note = "no reload; before: something"};
+  note_failed_rollback(report, "disk full");
+  for (int time = 0; time < 2; ++time) {
+    forget_failed_rollback(report);
+    EXPECT_EQ(report.note, "no reload; before: something");
+  }
+}
+
 }  // namespace hearsay::services::rollout

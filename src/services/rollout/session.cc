@@ -265,7 +265,7 @@ void Session::take_result(const StepRollout& step) {
   report_.has = step.fault.empty() ? task_.version : "";
   maybe_keep_first_version(step);
   const bool goes_back = report_.phase == Phase::failed && !task_.is_trial && report_.can_go_back();
-  if (goes_back && !step.fault.empty()) note_failed_rollback(report_, step.fault);
+  if (goes_back) step.fault.empty() ? forget_failed_rollback(report_) : note_failed_rollback(report_, step.fault);
 }
 
 // A program that has forgotten a task that it had done is another process.
