@@ -25,6 +25,15 @@ void add_members_missed_for_share(const Facts& facts, const Verdict& verdict, st
   }
 }
 
+// Late members have no plan. A suspect that others know to have ended makes this node's queue differ from theirs,
+// so they do not confirm its turn.
+void add_suspects_among_late_members(const Context& context, const Facts& facts, const Queue& late,
+                                     std::set<std::string>& names) {
+  if (late.passed == late.order.size() || std::ranges::count(late.order, context.config.name) == 0) return;
+  std::ranges::copy_if(late.order, std::inserter(names, names.end()),
+                       [&](const std::string& name) { return facts.member(name).presence == Presence::unsure; });
+}
+
 }  // namespace
 
 std::set<std::string> silent_members(const Context& context, const Facts& facts, const Verdicts& verdicts) {
@@ -41,6 +50,7 @@ std::set<std::string> silent_members(const Context& context, const Facts& facts,
   }
   for (const Verdict* verdict : {&verdicts.present, &verdicts.late})
     add_members_missed_for_share(facts, *verdict, names);
+  add_suspects_among_late_members(context, facts, verdicts.late.queue, names);
   if (facts.misses_members) names.insert(facts.missed.begin(), facts.missed.end());
   names.insert(facts.own_unheard.begin(), facts.own_unheard.end());
   const Run& run = facts.present;

@@ -276,6 +276,20 @@ TEST_F(RolloutRoster, a_member_asks_for_those_that_do_not_confirm_its_turn_altho
   EXPECT_EQ(facts.member("n2").presence, Presence::departed);
 }
 
+TEST_F(RolloutRoster, a_late_member_asks_for_a_suspect_that_is_in_its_queue) {
+  facts.present = facts.good;
+  add(2);
+  const Report behind{.prefix = "web/", .format = kReportFormat, .started = 7, .fallback = "older"};
+  for (const char* name : {"self", "n2"}) roster.on_report(context(), facts, name, behind);
+  roster.refresh(context(), facts);
+  EXPECT_FALSE(silent_members(context(), facts, judge(facts)).contains("n2"));
+  add(3);
+  report("n3", 7);
+  hear(table::SuspectClaim{"n2", Incarnation{1}, "n3"});
+  roster.refresh(context(), facts);
+  EXPECT_TRUE(silent_members(context(), facts, judge(facts)).contains("n2"));
+}
+
 TEST_F(RolloutRosterInTrial, a_shutdown_right_after_the_reboot_does_not_hide_a_crash) {
   hear(alive("n2", 17, 2));
   hear(table::NewLifeClaim{"n2", 5});
