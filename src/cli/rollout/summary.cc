@@ -53,7 +53,9 @@ std::string notes_of_members(const api::Rollout& rollout) {
   std::string text;
   std::size_t count = 0;
   for (const api::RolloutMember& member : rollout.members) {
-    if (member.note.empty() || is_left_out(member) || rollout.line.ends_with(member.note)) continue;
+    // One that has ended in its trial may have been unhealthy by then.
+    const bool matters = !is_left_out(member) || std::ranges::count(rollout.ended_in_trial, member.name) > 0;
+    if (member.note.empty() || !matters || rollout.line.ends_with(member.note)) continue;
     if (++count <= kNotesMax) text += printable(member.name + ": " + member.note) + "\n";
   }
   return text;

@@ -18,4 +18,12 @@ TEST(RolloutSummary,
   EXPECT_THAT(rollout_remarks(rollout), testing::EndsWith("to continue without it: hearsay rollout skip web/ b\n"));
 }
 
+TEST(RolloutSummary, it_says_how_a_member_was_that_has_ended_in_its_trial) {
+  api::Rollout rollout;
+  rollout.members = {{.name = "a", .state = "down", .note = "it had turned unhealthy"}};
+  EXPECT_THAT(rollout_remarks(rollout), testing::Not(testing::HasSubstr("unhealthy")));
+  rollout.ended_in_trial = {"a"};
+  EXPECT_THAT(rollout_remarks(rollout), testing::StartsWith("a: it had turned unhealthy\n"));
+}
+
 }  // namespace hearsay::cli
