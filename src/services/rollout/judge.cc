@@ -435,7 +435,8 @@ class Judge {
     const std::string reason =
         "all members have restarted, and these agents may have given the version to new machines meanwhile: " +
         base::listed(missed);
-    if (std::ranges::none_of(missed, is_down)) return say(State::running, reason + "; it waits to hear from them");
+    if (std::ranges::none_of(missed, is_down))
+      return say(State::running, reason + "; it waits a few seconds for their records");
     block(Cause::too_few_members, reason +
                                       "; it may have failed there, so start them, and use `hearsay rollout skip` "
                                       "only for those that are gone");
