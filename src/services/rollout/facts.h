@@ -44,6 +44,7 @@ struct Participant {
   std::string wiped_in{};         // a trial that it had begun, and knows nothing of any more
   bool is_reporting = false;      // that report is still published
   bool has_left = false;          // it has left the cluster, or is forgotten
+  bool is_leaving = false;        // it has begun to
   bool is_replaced = false;       // it is down or suspect, and a new member has come since
   bool is_barred = false;         // its role does not allow it to take part
   bool lacks_result = false;      // it has said farewell during its trial, but nothing says how the trial has ended

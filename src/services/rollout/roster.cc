@@ -166,6 +166,7 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   const MemberId id = members.find(name);
   const Status status = id.valid() ? table::status_of(members.row(id)) : Status::left;
   member.has_left = status == Status::left;
+  member.is_leaving = status == Status::leaving;
   member.is_younger_than_version = has_started_since(member.report, context.now.wall - facts.written_ago);
   member.is_in_unmet_zone = is_in_unmet_zone(members, id);
   if (!id.valid()) member.is_reporting = false;

@@ -34,8 +34,8 @@ void append_to_saved_list(const Facts& facts, Duration age, WallTime now, std::v
   std::vector<RolloutParticipant> permanent;
   for (const auto& [name, member] : facts.members) {
     const Duration absent_for = member.is_up() ? Duration{} : member.absent_for + age;
-    const bool may_return = member.presence == Presence::departed && !member.has_left && !member.is_ephemeral &&
-                            absent_for < kCommonShutdown;
+    const bool has_shut_down = member.presence == Presence::departed && !member.has_left && !member.is_leaving;
+    const bool may_return = has_shut_down && !member.is_ephemeral && absent_for < kCommonShutdown;
     if (!is_in_fleet(facts, name) && !may_return) continue;
     const WallTime last_up = std::chrono::ceil<LastUpStep>(now - absent_for);
     (member.is_ephemeral ? saved : permanent).push_back({facts.prefix, name, last_up});
