@@ -392,9 +392,11 @@ class Judge {
       const auto misses = [](const auto& entry) { return entry.second.report.misses_members; };
       const auto found = std::ranges::find_if(facts_.members, misses);
       const std::string where = found == facts_.members.end() ? "there" : "on " + found->first;
-      return block(Cause::too_few_members,
-                   "this agent has joined members that miss half of their cluster or more; see the status " +
-                       where + ", and skip those that are gone");
+      const std::vector<std::string> missed(facts_.missed_by_others.begin(), facts_.missed_by_others.end());
+      const std::string names = missed.empty() ? "" : " (" + base::listed(missed) + ")";
+      return block(Cause::too_few_members, "this agent has joined members that miss half of their cluster or more" +
+                                               names + "; see the status " + where +
+                                               ", and skip those that are gone");
     }
     if (facts_.missed.empty())
       return block(Cause::too_few_members,

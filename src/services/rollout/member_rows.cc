@@ -131,6 +131,7 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
   for (const std::string& name : queue.counted) add(name, 0);
   // The cluster may have forgotten them, and then no other list tells a program whom to skip.
   for (const std::string& name : facts.unheard) add(name, 0);
+  for (const std::string& name : facts.missed_by_others) add(name, 0);
   for (const std::string& name : facts.missed) {
     if (facts.former.contains(name)) add(name, 0);
   }

@@ -37,7 +37,7 @@ Result<Run> after_skip(Run run, const Facts& facts, const std::string& member) {
   const bool has_halted_it = run.halt && !member.empty() && run.halt->member == member && !run.orders.is_aborted;
   const bool is_gone = facts.former.contains(member) || (run.plan && run.plan->gone.contains(member)) ||
                        (run.plan && run.plan->bystanders.contains(member)) ||
-                       std::ranges::count(facts.missed, member) > 0 ||
+                       std::ranges::count(facts.missed, member) > 0 || facts.missed_by_others.contains(member) ||
                        std::ranges::count(facts.unheard, member) > 0;
   if (!facts.members.contains(member) && !has_halted_it && !is_gone)
     return fail(Errc::not_found, base::in_quotes(member) + " does not take part",

@@ -112,6 +112,17 @@ bool has_found_fleet(const Context& context, const Facts& facts) {
   return !facts.misses_members && std::ranges::none_of(facts.members, misses);
 }
 
+std::set<std::string> missed_by_other_members(const Context& context, const Facts& facts) {
+  std::set<std::string> names;
+  for (const auto& [name, member] : facts.members) {
+    if (name != context.config.name && member.is_up())
+      names.insert(member.report.missed.begin(), member.report.missed.end());
+  }
+  std::erase_if(names,
+                [&](const std::string& name) { return is_seen(context.members, name) || facts.is_skipped(name); });
+  return names;
+}
+
 // A member without a report may have no sync, or its report may be on its way.
 bool may_lack_reports(const Context& context, const Facts& facts) {
   const table::MemberTable& members = context.members;
@@ -339,6 +350,7 @@ bool OwnView::has_new_orders(const Facts& facts) {
 
 void OwnView::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
   facts.missed.clear();
+  facts.missed_by_others.clear();
   facts.misses_members = facts.may_have_outdated_plan = false;
   if (knows_fleet_) return;
   facts.missed = missed_members(context, facts, kAbsenceCounted);
@@ -355,6 +367,7 @@ void OwnView::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
     if (!context.members.find(name).valid()) facts.missed.push_back(name);
   }
   facts.knows_fleet = knows_fleet_ = has_found_fleet(context, facts);
+  if (!knows_fleet_) facts.missed_by_others = missed_by_other_members(context, facts);
 }
 
 void OwnView::refresh(const Context& context, Facts& facts) {

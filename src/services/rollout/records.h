@@ -75,6 +75,7 @@ struct Report {
   // What it has seen of the others.
   bool is_isolated = false;             // see Facts::knows_fleet
   bool misses_members = false;          // by its own count, it misses most members
+  std::vector<std::string> missed{};    // the first of those, while it is isolated
   bool awaits_former = false;           // see Facts::awaits_former
   std::vector<std::string> unheard{};   // ... and Facts::own_unheard
   std::string lost{};                   // a member that went down during a trial, or has failed
@@ -121,6 +122,7 @@ struct Report {
     field("halted_failure", halted_failure);
     field("isolated", is_isolated);
     field("misses_members", misses_members);
+    field("missed", missed);
     field("awaits_former", awaits_former);
     field("unheard", unheard);
     field("lost", lost);

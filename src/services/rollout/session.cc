@@ -70,6 +70,16 @@ void forget_outdated_failure(Report& report, const Facts& facts) {
     report.halted_trial = report.halted_failure = "";
 }
 
+// The operator may have to skip them on another agent, which has the permission but has never seen them.
+std::vector<std::string> missed_participants_to_report(const Facts& facts) {
+  constexpr std::size_t kNamesMax = 16;  // the others follow when these are skipped
+  std::vector<std::string> names;
+  for (const std::string& name : facts.missed) {
+    if (facts.misses_members && facts.former.contains(name) && names.size() < kNamesMax) names.push_back(name);
+  }
+  return names;
+}
+
 bool misses_most_participants(const Facts& facts, const Verdicts& verdicts) {
   const Queue& queue = (facts.present.plan && !facts.is_present_good() ? verdicts.present : verdicts.late).queue;
   return 2 * queue.reachable < queue.counted.size();
@@ -210,6 +220,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   const bool had_fallback = !report_.fallback.empty();
   report_.is_isolated = !facts.knows_fleet;
   report_.misses_members = report_.is_isolated ? facts.misses_members : misses_most_participants(facts, verdicts);
+  report_.missed = missed_participants_to_report(facts);
   report_.awaits_former = facts.awaits_former;
   report_.unheard = facts.own_unheard;
   if (has_crashed_after_passing_) {

@@ -151,6 +151,7 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
       {897455, "new machines got the report of a trial, but met no witness of the shutdown that had ended it"},
       {910106, "a barred member had shut down in its turn, and its short return made the only witness forget that"},
       {919707, "an ephemeral member returned to a zone that was cut off, and was forgotten by its old timer"},
+      {924516, "the only agent that might give orders could not name the members that another one missed"},
       {960868, "a member that was still leaving was saved as one that had shut down, and would return"},
       {10000499, "a member shut down unheard in its trial, and its next run was too short to report"},
   };
