@@ -73,6 +73,20 @@ std::vector<MemberId> witnesses_for(const Context& context, MemberId subject) {
   return witnesses;
 }
 
+// The others of its zone may be ending too, or be too new to know a gateway that runs. Its own word makes the
+// receivers check the ports of its services. So if watchers do that, it sends the excuse that one of them will
+// send.
+void tell_other_zones_of_end(Context& context, bool is_watched) {
+  const auto& members = context.members;
+  const std::vector<MemberId> listeners = likeliest_listeners(context, Reach::other_zones);
+  if (listeners.empty()) return;
+  const std::vector<MemberId> watchers = WatchRing(members, members.self(), takes_part).watchers();
+  const MemberId prober = is_watched && !watchers.empty() ? watchers.front() : members.self();
+  const wire::Excuse excuse{members.name(prober), context.config.name, Incarnation{members.self_row().incarnation},
+                            true};
+  for (const MemberId peer : listeners) context.out.send_bare(component::direct_peer(members, peer), excuse);
+}
+
 bool is_restarting(const Context& context, MemberId member) {
   return context.members.has_said_farewell(member) && context.members.is_excused(context.now.steady, member);
 }
@@ -148,9 +162,7 @@ void Detector::say_goodbye(Context& context) {
     for (const MemberId peer : likeliest_listeners(context, Reach::own_zone))
       context.out.send_bare(component::direct_peer(members, peer), farewell);
   }
-  // The others of its zone may be ending too, or be too new to know a gateway that runs.
-  for (const MemberId peer : likeliest_listeners(context, Reach::other_zones))
-    context.out.send_bare(component::direct_peer(members, peer), farewell);
+  tell_other_zones_of_end(context, watchers > 0);
 }
 
 void Detector::on_message(Context& context, MemberId sender, const wire::TcpProbeRequest& call) {
