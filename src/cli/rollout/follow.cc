@@ -25,6 +25,14 @@ constexpr std::chrono::seconds kAgentAwayMax{60};
 constexpr std::chrono::seconds kOldFailuresMax{3};
 constexpr int kFollowPauseMs = 250;
 
+Result<api::Rollout> ask_rollout_status(const ApiClient& client, const std::string& prefix) {
+  const auto all = client.call(api::kListRollouts, {prefix});
+  if (!all) return Failure(all.error());
+  if (all->rollouts.empty() || all->rollouts[0].now.prefix != prefix)
+    return fail(Errc::not_found, "no member takes part in " + prefix + " any more");
+  return all->rollouts[0];
+}
+
 // Follows one version of one prefix.
 class FollowedRollout {
  public:
@@ -109,11 +117,9 @@ class FollowedRollout {
   }
 
   Result<void> read_state(const ApiClient& client) {
-    const auto all = client.call(api::kListRollouts, {prefix_});
-    if (!all) return Failure(all.error());
-    if (all->rollouts.empty() || all->rollouts[0].now.prefix != prefix_)
-      return fail(Errc::not_found, "no member takes part in " + prefix_ + " any more");
-    last_ = all->rollouts[0];
+    const auto status = ask_rollout_status(client, prefix_);
+    if (!status) return Failure(status.error());
+    last_ = *status;
     if (version_) return {};
     // If the write is still in force after this version was read, it is a part of this version.
     const Result<bool> is_own = wait_.is_still_written ? wait_.is_still_written(prefix_) : true;
@@ -234,9 +240,8 @@ class FollowedRollout {
 api::Rollout latest_status(const ApiClient& client, const FollowedRollout& followed) {
   const std::string& prefix = followed.last().now.prefix;
   if (prefix.empty()) return followed.last();
-  const auto all = client.call(api::kListRollouts, {prefix});
-  const bool is_listed = all && !all->rollouts.empty() && all->rollouts[0].now.prefix == prefix;
-  return is_listed ? all->rollouts[0] : followed.last();
+  const auto status = ask_rollout_status(client, prefix);
+  return status ? *status : followed.last();
 }
 
 boost::json::value json_of_followed(const ApiClient& client, const std::vector<FollowedRollout>& rollouts) {
