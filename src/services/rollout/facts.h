@@ -12,6 +12,8 @@ namespace hearsay::services::rollout {
 inline constexpr Duration kReportWait = std::chrono::seconds(15);
 // For the keys of a member that this node has just met.
 inline constexpr Duration kRecordsWait = std::chrono::seconds(5);
+// For each list of missing members in one report. The others follow when these are skipped.
+inline constexpr std::size_t kMissingReportedMax = 16;
 
 enum class Presence : std::uint8_t {
   up,

@@ -11,8 +11,6 @@ namespace {
 
 // Failures with the same cause are all noticed within this time.
 constexpr Duration kSameIncident = std::chrono::minutes(1);
-// In one report. The others follow when these are skipped.
-constexpr std::size_t kUnheardReportedMax = 16;
 
 // Those that have gone down `within` this time.
 std::vector<std::string> missed_members(const Context& context, const Facts& facts, Duration within) {
@@ -160,7 +158,7 @@ void add_doubts_of_others(const Context& context, const FormerParticipants& form
     const Report& report = member.report;
     if (name == context.config.name || (!report.awaits_former && report.unheard.empty())) continue;
     // The doubt of a member that has ended in order is over when all those whom it has named have reported.
-    const bool has_named_all = !report.awaits_former && report.unheard.size() < kUnheardReportedMax;
+    const bool has_named_all = !report.awaits_former && report.unheard.size() < kMissingReportedMax;
     if (member.may_be_up() || (member.has_departed() && has_named_all)) {
       facts.awaits_reports = facts.awaits_reports || report.awaits_former;
       for (const std::string& missed : report.unheard) {
@@ -237,7 +235,7 @@ void find_unheard_members(const Context& context, const FormerParticipants& form
   facts.awaits_reports = facts.awaits_former || may_await_plan(context, facts) ||
                          (uptime < kReportWait && may_lack_reports(context, facts));
   facts.own_unheard = facts.unheard;
-  facts.own_unheard.resize(std::min(facts.own_unheard.size(), kUnheardReportedMax));
+  facts.own_unheard.resize(std::min(facts.own_unheard.size(), kMissingReportedMax));
   add_doubts_of_others(context, former, facts);
 }
 

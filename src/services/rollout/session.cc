@@ -72,10 +72,10 @@ void forget_outdated_failure(Report& report, const Facts& facts) {
 
 // The operator may have to skip them on another agent, which has the permission but has never seen them.
 std::vector<std::string> missed_participants_to_report(const Facts& facts) {
-  constexpr std::size_t kNamesMax = 16;  // the others follow when these are skipped
   std::vector<std::string> names;
+  if (!facts.misses_members) return names;
   for (const std::string& name : facts.missed) {
-    if (facts.misses_members && facts.former.contains(name) && names.size() < kNamesMax) names.push_back(name);
+    if (facts.former.contains(name) && names.size() < kMissingReportedMax) names.push_back(name);
   }
   return names;
 }
@@ -276,7 +276,9 @@ void Session::take_result(const StepRollout& step) {
   report_.has = step.fault.empty() ? task_.version : "";
   maybe_keep_first_version(step);
   const bool goes_back = report_.phase == Phase::failed && !task_.is_trial && report_.can_go_back();
-  if (goes_back) step.fault.empty() ? forget_failed_rollback(report_) : note_failed_rollback(report_, step.fault);
+  if (!goes_back) return;
+  if (step.fault.empty()) return forget_failed_rollback(report_);
+  note_failed_rollback(report_, step.fault);
 }
 
 // A program that has forgotten a task that it had done is another process.
