@@ -120,7 +120,7 @@ def test_a_version_is_halted_if_most_members_turn_unhealthy_and_are_then_shut_do
     for one in others:
         one.sync.terminate()
         one.end(signal.SIGTERM)
-    assert "turned unhealthy with the version before a shutdown" in run(first, "rollout status web --wait", 1)
+    assert "turned unhealthy with the version before a shutdown or a skip" in run(first, "rollout status web --wait", 1)
     assert has(first) == "1"
 
 
