@@ -241,6 +241,7 @@ std::optional<std::string> HeartbeatProtocol::on_answer(Context& context, const 
   catch_up_.on_answer(origin.stream);
   rejoin_.on_heard(context.now.steady);
   join_request_.on_answer(context, origin, *heard);
+  rejoin_.on_join_answer(context, heard->sender);
   if (!heard->absent.empty()) absentees_.on_join_answer(context, heard->absent);
   ask_doubted(context);
   context.counters.add(Count::push_pulls);

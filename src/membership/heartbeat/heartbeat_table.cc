@@ -6,6 +6,7 @@
 
 #include "membership/component/ephemeral.h"
 #include "membership/component/own_facts.h"
+#include "wire/crash.h"
 
 namespace hearsay::heartbeat {
 
@@ -131,6 +132,14 @@ void HeartbeatTable::ask_newcomer(Context& context, Newcomer& newcomer) {
   wire::Heartbeat& echo = begin(context, wire::HearsayType::echo);
   echo.number = newcomer.number;
   context.out.send_bare(peer_at(newcomer.address), echo);
+}
+
+void HeartbeatTable::say_farewell_to_newcomers(Context& context) const {
+  const std::string& self = context.config.name;
+  const wire::Excuse farewell{self, self, Incarnation{context.members.self_row().incarnation}, true};
+  for (const Newcomer& newcomer : newcomers_) {
+    if (newcomer.joins_from.valid()) context.out.send_bare(peer_at(newcomer.address), farewell);
+  }
 }
 
 bool HeartbeatTable::is_answer(const Origin& origin, const wire::Heartbeat& message) {

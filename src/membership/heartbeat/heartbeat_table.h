@@ -140,6 +140,8 @@ class HeartbeatTable {
   // to join from there, so we warn if it does not answer.
   void check_newcomer(component::Context& context, std::string_view name, const Address& address,
                       const Address& joins_from = {});
+  // This node ends before they have answered. They are no members, so nothing else tells them to join another one.
+  void say_farewell_to_newcomers(component::Context& context) const;
   // Asks a member for an echo. Like the functions below, at most once per interval.
   void ask(component::Context& context, MemberId id, const Address& there);
   // Sends a member what we hold of it, so that it begins a generation above that.

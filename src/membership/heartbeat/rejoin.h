@@ -4,11 +4,13 @@
 // without saving it, only another join ends its isolation. join/reconnect would wait until it has declared them
 // failed.
 //
-// A newcomer does not wait at all if the only member that it has heard is gone. That one may not have told the
-// others of it yet.
+// A newcomer does not wait at all if the only member that it has heard is gone, or has answered its join after
+// leaving. That one may not have told the others of it yet.
 #pragma once
 
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "membership/component/context.h"
 #include "membership/component/join_target.h"
@@ -18,6 +20,8 @@ namespace hearsay::heartbeat {
 // Rounds of silence before the first join, and between two joins.
 inline constexpr int kSilentRoundsMax = 8;
 inline constexpr int kRoundsBetweenJoins = 2;
+// A table does not say who has just shut down, so one member may not be enough.
+inline constexpr std::size_t kUnheardJoinsMax = 3;
 
 class Rejoin {
  public:
@@ -29,6 +33,13 @@ class Rejoin {
     if (!outcome.accepted() || !members.contains(outcome.member) || members.arrival().joined_at == kNever) return;
     if (members.row(outcome.member).last_contact != Time{} && !is_running(members, outcome.member))
       has_lost_contact_ = true;
+  }
+
+  // Call it when the table has the answer.
+  void on_join_answer(component::Context& context, std::string_view peer) {
+    const MemberId id = context.members.find(peer);
+    if (std::exchange(has_joined_, true) || (id.valid() && is_running(context.members, id))) return;
+    if (table::is_up(context.members.self_row().verdict)) join_unless_heard(context);
   }
 
   // Call it at least once in each round, which takes at most `round`.
@@ -58,13 +69,13 @@ class Rejoin {
 
   static void join_unless_heard(component::Context& context) {
     const table::MemberTable& members = context.members;
-    MemberId unheard;
+    std::vector<MemberId> unheard;
     for (const MemberId id : members.nearby()) {
       if (members.is_self(id) || !is_running(members, id)) continue;
       if (members.row(id).last_contact != Time{}) return;
-      unheard = id;
+      if (unheard.size() < kUnheardJoinsMax) unheard.push_back(id);
     }
-    if (unheard.valid()) context.out.join({component::join_target(members, unheard)});
+    for (const MemberId id : unheard) context.out.join({component::join_target(members, id)});
   }
 
   // REQUIRES: another member is up.
@@ -79,6 +90,7 @@ class Rejoin {
   Time joined_{};
   std::size_t next_ = 0;
   bool has_lost_contact_ = false;
+  bool has_joined_ = false;
 };
 
 }  // namespace hearsay::heartbeat

@@ -149,10 +149,13 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
       {887549, "a member waited for an agent whose zone had shut down, although another had heard that"},
       {888234, "the last two members of a zone told only each other that they shut down"},
       {897455, "new machines got the report of a trial, but met no witness of the shutdown that had ended it"},
+      {891808, "a new machine joined through a member that had left, and the last agent never heard of it"},
       {910106, "a barred member had shut down in its turn, and its short return made the only witness forget that"},
       {919707, "an ephemeral member returned to a zone that was cut off, and was forgotten by its old timer"},
       {924516, "the only agent that might give orders could not name the members that another one missed"},
       {960868, "a member that was still leaving was saved as one that had shut down, and would return"},
+      {986022,
+       "a new machine joined through a member that was shutting down, and the last agent never heard of it"},
       {10000499, "a member shut down unheard in its trial, and its next run was too short to report"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
