@@ -29,6 +29,11 @@ bool may_rely_on_gossip(const component::Context& context) {
   });
 }
 
+// A peer's table does not say who has just shut down, and after a scale-in those may be most of its members.
+bool is_heard(const table::MemberTable& members, MemberId id) {
+  return members.row(id).last_contact != Time{} && !members.has_said_farewell(id);
+}
+
 }  // namespace
 
 void Readiness::on_command(Context& context, CommandId id, const AwaitReady& /*command*/) {
@@ -131,6 +136,7 @@ void Readiness::continue_copy(Context& context) {
 }
 
 void Readiness::on_failed_copy(Context& context) {
+  was_peer_silent_ = context.members.contains(peer_) && !is_heard(context.members, peer_);
   peer_ = {};
   has_failed_ = true;
   due_ = context.after(kPauseAfterFailure);
@@ -211,13 +217,24 @@ MemberId Readiness::pick_peer(const Context& context) {
     return may_give(context, id) &&
            std::ranges::any_of(seeds, [&](const Address& seed) { return same_ip(seed, members.address(id)); });
   };
+  const auto is_heard_seed = [&](MemberId id, const table::Row& row) {
+    return is_seed(id, row) && is_heard(members, id);
+  };
+  const auto is_heard_source = [&](MemberId id, const table::Row&) {
+    return may_give(context, id) && is_heard(members, id);
+  };
   std::vector<MemberId> picked;
+  const auto pick_unless_found = [&](const auto& is_wanted) {
+    if (picked.empty()) broadcast::pick_among(members.order(), members, rng_, 1, is_wanted, picked);
+  };
+  if (picks_ == 0) pick_unless_found(is_heard_seed);
+  if (std::exchange(was_peer_silent_, false)) pick_unless_found(is_heard_source);
   // Where members come and go, most others are new themselves or have just gone. Seeds are machines that stay, so
   // they get every second try.
-  if (picks_++ % 2 == 0) broadcast::pick_among(members.order(), members, rng_, 1, is_seed, picked);
+  if (picks_++ % 2 == 0) pick_unless_found(is_seed);
   if (picked.empty()) broadcast::pick_peers(members, rng_, 1, is_source, picked);
   // The first member of a zone has only far ones.
-  if (picked.empty()) broadcast::pick_among(members.order(), members, rng_, 1, is_source, picked);
+  pick_unless_found(is_source);
   return picked.empty() ? MemberId{} : picked.front();
 }
 
@@ -225,6 +242,7 @@ void Readiness::hash(component::HashArchive& archive) {
   if (stage_ == Stage::unasked) return;
   archive(rng_, stage_, since_, due_, commands_, peer_, picked_at_, picks_, partial_, has_failed_, introducer_);
   if (seeker_.valid()) archive(seeker_);
+  if (was_peer_silent_) archive(was_peer_silent_);
 }
 
 }  // namespace hearsay::services

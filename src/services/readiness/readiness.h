@@ -66,6 +66,7 @@ class Readiness final : public Service {
   Time picked_at_{};
   unsigned picks_ = 0;
   bool has_failed_ = false;
+  bool was_peer_silent_ = false;   // the last one has failed, and has never been heard
   Address introducer_;             // the first member that has told us of others
   std::vector<MemberId> partial_;  // all that these peers have was copied
 };

@@ -83,6 +83,27 @@ TEST_P(FirstCopy, a_new_member_does_not_wait_until_it_happens_to_probe_its_seed)
   EXPECT_TRUE(is_ready(last));
 }
 
+TEST_P(FirstCopy, a_new_member_does_not_try_one_after_another_of_those_that_have_just_shut_down) {
+  constexpr std::size_t kOld = 30;
+  Config config;
+  config.family = GetParam();
+  config.contact.seeds = {"10.0.0.1"};
+  while (nodes_ < kOld) {
+    start("10.0.0.1");
+    config.contact.seeds.push_back("10.0.0." + std::to_string(nodes_));
+  }
+  link.pass(std::chrono::seconds(30));
+  for (std::size_t number = 1; number < kOld; ++number) {
+    link.command(number, Goodbye{CommandId{2}});
+    link.silence(number);
+  }
+  const std::size_t number = link.add(config, ++nodes_);
+  link.command(number, Ask(CommandId{9}, AwaitReady{}));
+  link.join(number, 1);
+  link.pass(std::chrono::seconds(2));
+  EXPECT_TRUE(is_ready(number) && has_all(number));
+}
+
 TEST_P(FirstCopy, a_crowd_of_new_members_finds_the_one_that_has_everything) {
   for (int i = 1; i <= 60; ++i) start("10.0.0." + std::to_string(std::min(i, 2)));
   EXPECT_TRUE(become_ready_with_all(1));
