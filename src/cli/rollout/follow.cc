@@ -57,6 +57,7 @@ class FollowedRollout {
     if (!read) return await_answer(read.error());
     answer_ = Answer::state;
     seen_at_ = Clock::now();
+    if (lacks_keys()) return tell(last_.line);
     if (last_.now.version != version_) return end(replaced());
     if (last_.now.version.empty())
       return end(Error{Errc::not_found,
@@ -90,6 +91,10 @@ class FollowedRollout {
  private:
   enum class Answer : std::uint8_t { state, no_such_rollout, none };  // the agent's last one
 
+  bool lacks_keys() const {
+    return last_.now.version.empty() && last_.cause == name_of(Rollout::Cause::incomplete);
+  }
+
   std::string outcome() const {
     if (!error_) return "applied";
     if (error_->code == Errc::outdated) return "replaced";
@@ -120,7 +125,7 @@ class FollowedRollout {
     const auto status = ask_rollout_status(client, prefix_);
     if (!status) return Failure(status.error());
     last_ = *status;
-    if (version_) return {};
+    if (version_ || lacks_keys()) return {};
     // If the write is still in force after this version was read, it is a part of this version.
     const Result<bool> is_own = wait_.is_still_written ? wait_.is_still_written(prefix_) : true;
     if (!is_own) return Failure(is_own.error());

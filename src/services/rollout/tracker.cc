@@ -220,6 +220,17 @@ void Tracker::judge_again(const Context& context) {
     if (copy_version_ != facts_.good.version) verdicts_.present.due = Verdict::Due::good;
   }
   note_duty(context);
+  doubt_empty_prefix(context);
+}
+
+// No decision depends on it, but an agent that never got its first copy must not say that there are no keys.
+void Tracker::doubt_empty_prefix(const Context& context) {
+  Rollout& rollout = verdicts_.present.rollout;
+  if (!facts_.present.version.empty() || rollout.state != Rollout::State::done) return;
+  if (answer_in<HasFirstCopy>(services_.read(HasFirstCopy{}, context.now.steady))) return;
+  rollout.state = Rollout::State::blocked;
+  rollout.cause = Rollout::Cause::incomplete;
+  rollout.reason = context.config.name + " has not got the keys of its cluster yet";
 }
 
 void Tracker::note_duty(const Context& context) {

@@ -73,6 +73,7 @@ class Tracker {
   void keep_age_of_repeated_write(const Context& context);
   std::string why_incomplete(const Context& context) const;
   void note_duty(const Context& context);
+  void doubt_empty_prefix(const Context& context);
   bool has_duty() const {
     return verdicts_.present.due != Verdict::Due::nothing || verdicts_.late.due != Verdict::Due::nothing;
   }
