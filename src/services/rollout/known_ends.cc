@@ -90,6 +90,15 @@ void KnownEnds::expire(WallTime now) {
   std::erase_if(by_prefix_, [](const auto& entry) { return entry.second.empty(); });
 }
 
+void KnownEnds::date_leaves_after_own_write(const std::string& prefix, WallTime written) {
+  constexpr Duration kRounding = std::chrono::seconds(1);  // of saved times
+  const auto entries = by_prefix_.find(prefix);
+  if (entries == by_prefix_.end()) return;
+  for (auto& [name, entry] : entries->second) {
+    if (entry.end.has_left && entry.steady_at) entry.at = std::max<WallTime>(entry.at, written + kRounding);
+  }
+}
+
 std::vector<RolloutParticipant> KnownEnds::saved_leaves(WallTime now) const {
   std::vector<RolloutParticipant> leaves;
   for (const auto& [prefix, entries] : by_prefix_) {

@@ -33,6 +33,9 @@ class KnownEnds {
   // Forgets those that are not saved, and that nobody has needed for an hour.
   void expire(WallTime now);
 
+  // Others believe a saved leave only if it is later than a version's write. This node has made that write while
+  // those that it has seen leave were still gone, which is worth as much.
+  void date_leaves_after_own_write(const std::string& prefix, WallTime written);
   std::vector<RolloutParticipant> saved_leaves(WallTime now) const;
   void resume(const RolloutParticipant& saved, WallTime now);
 

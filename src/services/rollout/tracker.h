@@ -84,7 +84,7 @@ class Tracker {
   std::optional<Duration> delay(const Context& context) const;
 
   ServiceRegistry& services_;
-  const FormerParticipants& former_;
+  FormerParticipants& former_;
   Facts facts_;
   Verdicts verdicts_{};
   Roster roster_;
