@@ -225,10 +225,10 @@ class Judge {
     });
     const std::size_t passed = queue_.passed + plan.ended_after_passing;
     if (names.size() <= passed) return std::nullopt;
-    return failure_of("",
-                      some_of(names, "", "") +
-                          " turned unhealthy with the version before a shutdown or a skip; it has passed on only " +
-                          std::to_string(passed));
+    return failure_of(
+        "", some_of(names, "", "") +
+                " turned unhealthy with the version before a shutdown or a skip; it has passed on only " +
+                std::to_string(passed) + ", and a `resume` would continue without those that are away or skipped");
   }
 
   void halt(const End& failure) {
@@ -517,7 +517,12 @@ class Judge {
     const std::string reason = away.empty() ? some_of(waiting, " has not begun yet", " have not begun yet")
                                             : some_of(away, " does not report", " do not report");
     const bool is_overdue = std::min(quiet_for, facts_.records_age) >= kSilenceMax && verdict_.due == Due::nothing;
-    is_overdue ? block(Cause::member_silent, reason) : say(State::running, reason);
+    if (!is_overdue) return say(State::running, reason);
+    // Those that knew may all be gone, and a skip would then end a halt that the operator has never seen.
+    std::erase_if(away, [this](const std::string& name) { return facts_.member(name).is_known(); });
+    const std::string risk =
+        "; the version may have failed on " + base::listed(away) + " before this agent started";
+    block(Cause::member_silent, away.empty() ? reason : reason + risk);
   }
 
   const Facts& facts_;

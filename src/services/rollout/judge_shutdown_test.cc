@@ -72,7 +72,8 @@ TEST_F(RolloutWithShutdowns, members_that_end_while_they_are_unhealthy_must_not_
   EXPECT_EQ(outcome("abc", "def", "a"), Verdict::Due::good);
   EXPECT_EQ(outcome("a", "bc", "a"), Verdict::Due::halt);
   EXPECT_EQ(verdict().failure.failure,
-            "b and c turned unhealthy with the version before a shutdown or a skip; it has passed on only 1");
+            "b and c turned unhealthy with the version before a shutdown or a skip; it has passed on only 1, and a "
+            "`resume` would continue without those that are away or skipped");
 }
 
 TEST_F(RolloutWithShutdowns,

@@ -187,6 +187,13 @@ TEST_F(RolloutJudge, a_member_that_had_its_turn_in_a_later_stage_is_waited_for_i
   EXPECT_EQ(verdict().rollout.line(), "blocked in stage 1 of 3: b does not report");
 }
 
+TEST_F(RolloutJudge, the_wait_for_a_member_without_a_report_names_the_risk_of_a_skip) {
+  set("a", Presence::down, 1min);
+  facts.members.at("a").report = {};
+  EXPECT_EQ(verdict().rollout.reason,
+            "a does not report; the version may have failed on a before this agent started");
+}
+
 TEST_F(RolloutJudge, a_node_that_is_cut_off_halts_nothing) {
   set("a", Phase::soaking);
   set("abcde", Presence::down);
