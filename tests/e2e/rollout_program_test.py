@@ -38,4 +38,6 @@ def test_a_mistake_in_a_step_is_refused_or_warned_of(fleet):
     assert "`stuck` is ignored" in send(**state, stuck=True)["warning"]
     assert "takes part in web/ already" in json.dumps(send(heartbeat=True, holder="other"))
     assert "a heartbeat cannot report" in json.dumps(send(heartbeat=True, done=trial["id"], fault="no room"))
+    assert "a heartbeat cannot report" in json.dumps(send(heartbeat=True, stopping=True))
+    assert "a heartbeat cannot report" in json.dumps(send(heartbeat=True, unhealthy="HTTP 502"))
     assert "error" not in send(heartbeat=True)

@@ -20,9 +20,10 @@ std::optional<Error> fault_of(const StepRollout& step) {
   if (step.task_max <= Duration{}) return wrong("a task has no time", "allow some");
   if (step.health_age < Duration{} || step.health_pending < Duration{})
     return wrong("the age of the health is negative", "give 0 or more");
-  if (step.is_heartbeat && (!step.done.empty() || !step.fault.empty()))
-    return wrong("a heartbeat cannot report the result of a task",
-                 "send `done` and `fault` only in ordinary steps");
+  if (step.is_heartbeat &&
+      (!step.done.empty() || !step.fault.empty() || !step.unhealthy.empty() || step.is_stopping))
+    return wrong("a heartbeat cannot report the result of a task, the health, or an end",
+                 "send `done`, `fault`, `unhealthy` and `stopping` only in ordinary steps");
   const auto stages = services::rollout::parse_stages(step.stages);
   return stages ? std::nullopt : std::optional(stages.error());
 }
