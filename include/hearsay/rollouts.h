@@ -1,7 +1,7 @@
 // Applies each new version of the keys under a prefix in stages, and takes it back if it fails (docs/rollouts.md).
 // `hearsay kv sync --stages` runs this loop on each member, and so can a program:
 //
-//   StepRollout step{.prefix = "web/", .stages = "1,10%", .soak = 30s};
+//   StepRollout step{.prefix = "web/", .stages = "1,10%", .soak = 30s, .process = random_text()};
 //   for (;; std::this_thread::sleep_for(500ms)) {
 //     const RolloutTask task = host->ask(step, 5s).value();
 //     step.memory = task.memory;  // and save it
@@ -156,6 +156,9 @@ struct StepRollout {
   // How long ago the oldest check began whose result is still open, for example because the service hangs. A soak
   // does not end while one is open that began in it.
   Duration health_pending{};
+  // Differs with each start of the program. Without it, a restart shows only if `done` becomes empty, so a crash
+  // during the first task of a process is missed.
+  std::string process{};
 };
 std::optional<Error> fault_of(const StepRollout& step);
 

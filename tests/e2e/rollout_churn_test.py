@@ -19,6 +19,19 @@ def test_a_new_machine_that_leaves_in_its_soak_says_so_in_its_report(fleet):
     assert rollout(first)["state"] == "done"
 
 
+def test_a_sync_that_is_killed_in_its_very_first_task_halts_the_version(fleet, tmp_path):
+    one = fleet.add()
+    then = f"[ -e {tmp_path}/began ] || {{ touch {tmp_path}/began; sleep 60; }}"
+    fleet.sync(one, then=then)
+    wait_until("it takes part", lambda: names_up(one) == {one.name})
+    run(one, "kv put web/conf 1")
+    wait_until("it applies the version", (tmp_path / "began").exists, 60)
+    one.sync.kill()
+    one.sync.wait()
+    fleet.sync(one, then=then)
+    assert "halted in stage 1" in run(one, "rollout status web --wait", 1)
+
+
 def test_going_back_names_a_member_whose_killed_sync_has_left_it_with_the_version(fleet):
     first, second, _ = fleet.in_order(3, soak="5s", stages="1")
     run(second, "kv put web/conf 3")

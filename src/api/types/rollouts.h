@@ -83,7 +83,8 @@ HEARSAY_STRUCT(RolloutStep, "How this member is. Send it twice a second.",
   (bool, keeps_fallback, "The program keeps a copy of the answer's `fallback`. Without one, a late member cannot go back.", kOmitEmpty),
   (bool, heartbeat, "Only says that the program still works on its task. Send it with the same `holder`, and without `done`, `fault`, `unhealthy` and `stopping`. The next step must then come within 10 s. Ignore the answer.", kOmitEmpty),
   (Optional<bool>, gone_back, "Whether the program has returned to `fallback` since the last answer, because its steps failed. If this is missing after such a gap, the trial's task comes again with a new `id`.", kOmitEmpty),
-  (Int, health_pending_ms, "How long ago the oldest check began whose result is still open. A soak does not end while one is open that began in it.", kOmitEmpty, range(0, UINT32_MAX)));
+  (Int, health_pending_ms, "How long ago the oldest check began whose result is still open. A soak does not end while one is open that began in it.", kOmitEmpty, range(0, UINT32_MAX)),
+  (Text, process, "Differs with each start of the program. Without it, a crash during the first task of a process is missed.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutTask, "What this member should have.",
   (Text, id, "Apply `version` unless this is empty, or the same as `done`."),

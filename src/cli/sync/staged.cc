@@ -173,6 +173,7 @@ Result<RolloutTask> send_step(const ApiClient& client, const StepRollout& step, 
   full.keeps_fallback = step.keeps_fallback;
   full.gone_back = step.has_gone_back;
   full.health_pending_ms = step.health_pending / kMs;
+  full.process = step.process;
   auto task = client.call(api::kStepRollout, full, patience);
   // During an upgrade, the agent may still be of release 0.4, which refuses the further fields.
   if (!task && task.error().code == Errc::invalid_argument && !step.is_stopping)
@@ -291,7 +292,8 @@ int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& 
                     .stages = options.stages.value_or(""),
                     .soak = *soak,
                     .holder = sync.path(),
-                    .task_max = 2 * sync.command_timeout() + kWritingMax};
+                    .task_max = 2 * sync.command_timeout() + kWritingMax,
+                    .process = std::to_string(std::chrono::system_clock::now().time_since_epoch().count())};
   if (const auto error = fault_of(first)) return wrong_usage(terminal, source.command, *error);
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, source.command, client.error());

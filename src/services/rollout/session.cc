@@ -23,6 +23,10 @@ constexpr const char* kStillUnhealthy = "it has gone back, but its service is no
 constexpr const char* kAwaitsCheck =
     "its soak has not begun, because no check has run since it applied the version";
 
+std::string overdue_note(Duration task_max) {
+  return "its sync has not applied the version within " + base::duration_text(task_max);
+}
+
 std::string calm_note() {
   return "it has ended twice while it tried the version, so it first runs for " +
          base::duration_text(kCalmBeforeLastTry) + " without it";
@@ -176,11 +180,16 @@ void Session::on_start(WallTime now) {
 }
 
 void Session::on_heartbeat(Time now) {
+  has_sent_heartbeat_ = true;
   if (deadline_ != kNever) deadline_ = std::min(task_deadline_, later(now, kStepMax));
 }
 
 void Session::on_silence(const std::string& good) {
-  if (!has_finished(good)) fail_trial(report_, "its sync has stopped after it had applied the version");
+  // Heartbeats show that it has run until the end of its time.
+  const bool is_overdue = has_sent_heartbeat_ && deadline_ == task_deadline_;
+  if (!has_finished(good))
+    fail_trial(report_,
+               is_overdue ? overdue_note(task_max_) : "its sync has stopped after it had applied the version");
   apply_event(report_, Event::withdrawal);
   report_.is_stopped = true;
   deadline_ = kNever;
@@ -251,6 +260,8 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   if (is_busy) report_.has.clear();
   deadline_ = step.is_stopping ? kNever : later(now, is_busy ? step.task_max : kStepMax);
   task_deadline_ = later(now, step.task_max);
+  task_max_ = step.task_max;
+  has_sent_heartbeat_ = false;
   if (task_.is_trial && !is_busy) goes_back_at_ = later(now, kStepMax);
   task_.next = next_;
   task_.fallback = report_.fallback;
@@ -281,15 +292,17 @@ void Session::take_result(const StepRollout& step) {
   note_failed_rollback(report_, step.fault);
 }
 
-// A program that has forgotten a task that it had done is another process.
+// A program that has forgotten a task that it had done is another process, even if it does not say so.
 void Session::notice_new_process(const StepRollout& step) {
   const bool has_forgotten_all = std::exchange(has_done_a_task_, !step.done.empty()) && step.done.empty();
+  const std::string before = std::exchange(process_, step.process);
+  const bool is_new_process = has_forgotten_all || (!before.empty() && !process_.empty() && before != process_);
   if (is_done(step)) return;
   // A sync says that it ends, so it has crashed. A program for release 0.4 cannot say that, and may have been
   // restarted on purpose, but hardly in the middle of a task.
   const bool is_at_risk =
       report_.phase == Phase::applying || (report_.phase == Phase::soaking && step.keeps_fallback);
-  if (has_forgotten_all && is_at_risk && !report_.is_new && !step.is_stopping)
+  if (is_new_process && is_at_risk && !report_.is_new && !step.is_stopping)
     fail_trial(report_, "its sync was killed or has crashed while it tried the version");
   if (report_.phase == Phase::soaking || report_.phase == Phase::passed) restart_trial(report_);
 }
@@ -298,7 +311,7 @@ void Session::notice_new_process(const StepRollout& step) {
 void Session::limit_task_time(const Input& in) {
   if (report_.phase == Phase::applying && task_.is_trial && !is_done(in.step) &&
       in.now - task_given_at_ >= in.step.task_max)
-    fail_trial(report_, "its sync has not applied the version within " + base::duration_text(in.step.task_max));
+    fail_trial(report_, overdue_note(in.step.task_max));
 }
 
 // The first version becomes the fallback if the member had no files before, or identical ones.
@@ -533,6 +546,11 @@ RolloutTask Session::choose_task(const Input& in) const {
   const StepRollout& step = in.step;
   const bool knows_its_version = (is_done(step) || task_.id.empty()) && !step.done.empty() && step.fault.empty();
   if (knows_its_version && !task.id.empty() && task.version == report_.has) task.id = step.done;
+  // A program that is still busy with another task names the one before, which may have had this very id.
+  const std::string second_id = task.id + "-again";
+  const bool is_busy_with_other = !task_.id.empty() && !is_done(step) && task_.version != task.version;
+  if (!task.id.empty() && (task_.id == second_id || (is_busy_with_other && task.id == step.done)))
+    task.id = second_id;
   return task;
 }
 

@@ -48,6 +48,7 @@ class Session {
   // This node was paused, so it could take no steps.
   void extend(Time now) { deadline_ = std::max(deadline_, later(now, kStepMax)); }
   const Report& report() const { return report_; }
+  const std::string& process() const { return process_; }
   const std::string& holder() const { return holder_; }
 
  private:
@@ -92,18 +93,21 @@ class Session {
 
   std::string self_;
   std::string holder_;
+  std::string process_;  // that has taken the last step
   Report report_;
   RolloutTask task_;
   Time goes_back_at_ = kNever;  // the program, if this node is paused and answers no step until then
   std::string next_;            // see RolloutTask::next
   Time deadline_ = kNever;
-  Time task_deadline_ = kNever;   // heartbeats do not move it
-  Time task_given_at_{};          // the first time
-  bool has_done_a_task_ = false;  // the process that took the last step
-  Time running_since_ = kNever;   // the first step after the last start
-  Time since_{};                  // of the phase
-  Time has_since_{};              // the version in Report::has
-  Time heard_at_{};               // without a turn, a version is applied no earlier
+  Time task_deadline_ = kNever;  // heartbeats do not move it
+  Duration task_max_{};
+  bool has_sent_heartbeat_ = false;  // since the last step
+  Time task_given_at_{};             // the first time
+  bool has_done_a_task_ = false;     // the process that took the last step
+  Time running_since_ = kNever;      // the first step after the last start
+  Time since_{};                     // of the phase
+  Time has_since_{};                 // the version in Report::has
+  Time heard_at_{};                  // without a turn, a version is applied no earlier
   std::uint64_t orderly_run_before_ = 0;
   bool has_crashed_after_passing_ = false;  // and it is not yet known whether that counts
   bool has_read_store_ = false;

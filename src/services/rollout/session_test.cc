@@ -355,6 +355,36 @@ TEST_F(RolloutProgram, a_crash_during_a_task_is_a_failure) {
   EXPECT_EQ(own().phase, Phase::failed);
 }
 
+TEST_F(RolloutProgram, a_crash_during_the_first_task_of_a_process_is_a_failure) {
+  step.process = "first";
+  ASSERT_TRUE(await_trial());
+  EXPECT_TRUE(take_step().is_trial);
+  step.process = "second";
+  EXPECT_EQ(take_step().version, "old");
+  EXPECT_EQ(own().phase, Phase::failed);
+}
+
+TEST_F(RolloutProgram, that_is_still_busy_with_its_trial_has_not_gone_back_by_its_task_before) {
+  step.done = "old";
+  ASSERT_TRUE(await_trial());
+  facts.present = {"old", "4"};
+  const RolloutTask back = take_step();
+  EXPECT_EQ(back.version, "old");
+  EXPECT_EQ(take_step().id, back.id);
+  EXPECT_EQ(own().has, "");
+  step.done = back.id;
+  EXPECT_EQ(take_step().id, back.id);
+  EXPECT_EQ(take_step().id, back.id);
+  EXPECT_EQ(own().has, "old");
+}
+
+TEST_F(RolloutProgram, that_sends_heartbeats_until_its_time_is_over_is_not_said_to_have_stopped) {
+  ASSERT_TRUE(await_trial());
+  session->on_heartbeat(now + 19s);
+  session->on_silence("old");
+  EXPECT_EQ(session->report().note, "its sync has not applied the version within 20s");
+}
+
 TEST_F(RolloutProgram, further_steps_do_not_extend_the_time_for_a_task) {
   ASSERT_TRUE(await_trial());
   for (int seconds = 1; seconds < 20; ++seconds) ASSERT_TRUE(take_step().is_trial);

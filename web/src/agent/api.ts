@@ -1090,6 +1090,7 @@ export interface RolloutStep {
   heartbeat?: boolean;
   gone_back?: boolean;
   health_pending_ms?: number;
+  process?: string;
 }
 export interface RolloutTask {
   id: string;
