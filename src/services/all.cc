@@ -81,7 +81,7 @@ constexpr Entry kAll[] = {
           UseInvitation, ListOwnIdentityChanges, ReadIdentityFile, IdentitySaved, identity::UnknownDigest,
           identity::StartIdentities>("identity", {HearsayType::identity_news, HearsayType::identity_coming_role}),
     entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion, ReadRolloutParticipants,
-          ResumeRolloutParticipants, HandOverRollouts>(
+          ResumeRolloutParticipants, HandOverRollouts, rollout::NoteRefusedStep>(
         "rollouts", {HearsayType::rollout_departures, HearsayType::rollout_hand_over}),
     entry<Readiness, AwaitReady, ReadCopyState, HasFirstCopy>("readiness", {}),
 };

@@ -151,8 +151,8 @@ def test_going_back_succeeds_although_the_crash_of_a_new_machine_has_halted_the_
     run(first, "rollout status web --wait", 1)
 
 
-@pytest.mark.parametrize("role, outcome", [("web", "halted in stage 1"), ("none", "whose role cannot halt the version, has seen it fail")])
-def test_an_agent_without_a_sync_tells_the_returning_deployer_of_a_failure(fleet, tmp_path, role, outcome):
+def found_cluster_with_roles(fleet, tmp_path):
+    """Returns its first member, and a function that adds one with the role "web" or "none"."""
     (tmp_path / "roles.toml").write_text('[[access_role]]\nname = "web"\nwrite = ["rollout:web/"]\n'
                                          '[[access_role]]\nname = "none"\nwrite = ["service:web"]\n')
     deployer = fleet.add("--config", tmp_path / "roles.toml")
@@ -163,7 +163,56 @@ def test_an_agent_without_a_sync_tells_the_returning_deployer_of_a_failure(fleet
         invitation = tmp_path / f"invitation{len(fleet.cluster.agents)}"
         invitation.touch(0o600)
         invitation.write_text(deployer.ask("invite", "--name", "*", "--role", role).stdout)
-        return fleet.add("--set", f"invitation_file={invitation}", *flags)
+        invited = fleet.add("--set", f"invitation_file={invitation}", *flags)
+        wait_until("it is a member", lambda: invited.name in deployer.members())
+        return invited
+    return deployer, invite
+
+
+def bar_a_member_in_its_turn(fleet, tmp_path):
+    deployer, invite = found_cluster_with_roles(fleet, tmp_path)
+    barred = invite("web")
+    run(deployer, "kv put web/conf 1 --wait 2")
+    fleet.sync(barred, soak="5m")
+    wait_until("the first version is done", lambda: rollout(deployer)["good"])
+    run(deployer, "kv put web/conf 2")
+    wait_until("it tries the version", lambda: has(barred) == "2", 60)
+    run(deployer, f"identity certify {barred.name} --role none")
+    wait_until("the deployer knows", lambda: "its role does not allow" in json.dumps(rollout(deployer)))
+    return deployer, invite, barred
+
+
+def test_a_barred_member_whose_sync_is_killed_keeps_its_turn_until_it_is_skipped(fleet, tmp_path):
+    deployer, invite, barred = bar_a_member_in_its_turn(fleet, tmp_path)
+    barred.sync.kill()
+    fleet.sync(successor := invite("web"))
+    wait_until("it is blocked", lambda: "has not confirmed" in rollout(deployer)["line"], 60)
+    assert has(successor) == "1"
+    run(deployer, f"rollout skip web {barred.name}")
+    wait_until("the next member has the version", lambda: has(successor) == "2", 60)
+
+
+@pytest.mark.parametrize("restarts", ["nothing", "its agent", "its machine"])
+def test_a_member_that_was_barred_in_its_turn_tells_the_restarted_others_how_that_ended(fleet, tmp_path, restarts):
+    deployer, invite, barred = bar_a_member_in_its_turn(fleet, tmp_path)
+    deployer.end(signal.SIGTERM)
+    wait_until("it has gone back", lambda: has(barred) == "1", 30)
+    if restarts == "its machine":
+        barred.sync.terminate()
+        barred.sync.wait()
+    if restarts != "nothing":
+        barred.end(signal.SIGTERM)
+        barred.start()
+    if restarts == "its machine":
+        assert "may not write" in run(barred, f"kv sync {barred.home}/web --prefix web/ --stages 1,50%", 1)
+    deployer.start()
+    fleet.sync(successor := invite("web"))
+    wait_until("the next member has the version", lambda: has(successor) == "2", 90)
+
+
+@pytest.mark.parametrize("role, outcome", [("web", "halted in stage 1"), ("none", "whose role cannot halt the version, has seen it fail")])
+def test_an_agent_without_a_sync_tells_the_returning_deployer_of_a_failure(fleet, tmp_path, role, outcome):
+    deployer, invite = found_cluster_with_roles(fleet, tmp_path)
     witness, worker = invite(role), invite("web", "--set", "ephemeral=true")
     run(deployer, "kv put web/conf 1 --wait 3")
     fleet.sync(worker, then=f"grep -q bad $HEARSAY_DIR/conf || exit 0; until [ -e {tmp_path}/fail ]; do sleep 0.1; done; exit 1")

@@ -5,8 +5,10 @@
 #include "base/types/ephemeral.h"
 #include "hearsay/keys.h"
 #include "hearsay/leader.h"
+#include "hearsay/rollouts.h"
 #include "hearsay/voting.h"
 #include "membership/engine/router.h"
+#include "services/rollout/refused_step.h"
 #include "services/service.h"
 #include "settings/node_settings.h"
 #include "wire/serf.h"
@@ -108,6 +110,8 @@ void Router::command(Context& context, const hearsay::Ask& ask) {
   if (envelope_.pairs_only) {
     if (ask.as<TakeKeys>() != nullptr) return services::done<TakeKeys>(context, ask.id, {false});
     auto error = ask.as<RotateKeys>() != nullptr ? no_shared_key() : validate_role(ask);
+    if (const auto* step = ask.as<StepRollout>(); step != nullptr && error && error->is_forbidden)
+      services_.on_command(context, Ask({}, services::rollout::NoteRefusedStep{*step}));
     if (error) return services::refuse(context, ask.id, *std::move(error));
     // It is not refused, because the member is still to vote.
     if (const auto* election = ask.as<JoinElection>(); election != nullptr && !election->address.empty()) {

@@ -485,8 +485,15 @@ class Judge {
       const Participant& member = facts_.member(name);
       if (member.is_up() && member.report.is_stuck)
         return block(Cause::member_stuck, name + ": " + member.report.note);
+      if (member.is_barred && member.lacks_result && member.absent_for >= kAbsentWait + kReportWait)
+        return block(Cause::member_silent,
+                     name +
+                         " has lost its permission, and has not confirmed that it went back without a failure; see "
+                         "the log of its sync, which may also have been killed or still be busy");
       const Phase phase = member.phase_in(trial_);
-      if (member.presence == Presence::departed && (member.is_barred || has_begun(phase)))
+      const bool is_going_back = member.is_barred ? member.has_departed() || member.presence == Presence::unsure
+                                                  : member.presence == Presence::departed && has_begun(phase);
+      if (is_going_back)
         return say(State::running, name +
                                        (member.is_barred ? " may no longer take part" : " has left or shut down") +
                                        "; the rollout continues once that one has had time to go back");

@@ -62,7 +62,8 @@ std::set<std::string> silent_members(const Context& context, const Facts& facts,
   const bool is_newcomer = context.now.steady - context.members.self_row().status_since < kReportWait;
   const auto maybe_add = [&](const std::string& name) {
     const Participant& member = facts.member(name);
-    const bool is_silent = member.is_known() ? member.is_silent() : !is_seen(context.members, name) && !member.end;
+    const bool will_report = is_seen(context.members, name) && !member.is_barred;
+    const bool is_silent = member.is_known() ? member.is_silent() : !will_report && !member.end;
     const bool may_only_look_up =
         is_newcomer && member.may_be_up() && has_begun(member.report.phase) && name != context.config.name;
     if ((is_silent || may_only_look_up) && !facts.is_skipped(name)) names.insert(name);
@@ -79,6 +80,11 @@ std::vector<MemberId> MissedEnds::pick_witnesses(const Context& context, const F
   std::ranges::stable_sort(witnesses, {},
                            [&](MemberId id) { return asked_at_.contains(id) ? asked_at_.at(id) : Time::min(); });
   witnesses.resize(std::min(witnesses.size(), kWitnessesAsked));
+  // At first, only a barred member itself knows how its trial has ended (own_end.h).
+  for (const std::string& name : silent_) {
+    const MemberId id = context.members.find(name);
+    if (id.valid() && can_only_listen(context, facts.prefix, id)) witnesses.push_back(id);
+  }
   return witnesses;
 }
 

@@ -80,12 +80,21 @@ bool is_of_earlier_run(const Facts& facts, const std::string& name, const Orderl
 
 // A member also says farewell after its trial has failed, and the report of that may be lost. Only its last report
 // or its hand-over has the result. Release 0.4 sends neither.
-bool lacks_result_of_trial(const Facts& facts, const Participant& member, const EndWitness& end) {
+// A barred member that keeps running says itself that it has gone back, once it has had the time (own_end.h).
+bool lacks_result_of_trial(const Facts& facts, const Participant& member, const EndWitness& end,
+                           Duration absent_for) {
   const Report& report = member.report;
+  const bool holds_turn = report.trial == facts.shown().trial() && report.phase != Phase::passed;
+  if (member.is_barred && (!holds_turn || absent_for < kAbsentWait || end.has_said_farewell())) return false;
   const bool is_staged = report.trial == facts.present.trial() && !facts.is_present_good();
   const bool is_late = report.trial == facts.good.trial() && report.is_late && report.phase != Phase::passed;
-  return has_begun(report.phase) && (is_staged || is_late) && report.format >= kReportFormat && !member.is_barred &&
-         !report.has_ended && !end.has_vouched_for_end();
+  return has_begun(report.phase) && (is_staged || is_late) && report.format >= kReportFormat && !report.has_ended &&
+         !end.has_vouched_for_end();
+}
+
+Presence presence_without_result(const Participant& member, Duration absent_for) {
+  // The commands of a barred member may still be running, so its silence only blocks the rollout.
+  return member.is_barred || absent_for < kReportWait ? Presence::unsure : Presence::down;
 }
 
 bool has_started_since(const Report& report, WallTime time) {
@@ -191,10 +200,10 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   const bool seems_silent = presence == Presence::down || presence == Presence::removed;
   if (seems_silent && member.is_reporting && seen.end.is_table_behind(members.row(id), now))
     presence = Presence::unsure;
-  member.lacks_result =
-      presence == Presence::departed && !members.is_self(id) && lacks_result_of_trial(facts, member, seen.end);
+  member.lacks_result = presence == Presence::departed && !members.is_self(id) &&
+                        lacks_result_of_trial(facts, member, seen.end, now - absent_since);
   // Meanwhile this node asks the others (missed_ends.h).
-  if (member.lacks_result) presence = now - absent_since < kReportWait ? Presence::unsure : Presence::down;
+  if (member.lacks_result) presence = presence_without_result(member, now - absent_since);
   const bool seems_orderly = presence == Presence::departed || presence == Presence::stopped;
   const bool knows_latest_end = told_end && told_end->is_announced && !is_of_earlier_run(facts, name, *told_end);
   const bool may_have_run_since = has_missed_return(facts, name, member) && !knows_latest_end;
@@ -323,8 +332,10 @@ std::optional<OrderlyEnd> Roster::find_end(const Context& context, const Facts& 
   const Report& report = member.report;
   const EndWitness& witness = seen_.at(name).end;
   const MemberId id = context.members.find(name);
-  if (!member.is_known())
-    return seems_running(context.members, id) ? std::nullopt : known_end(context, facts, name);
+  if (!member.is_known()) {
+    const bool will_report = seems_running(context.members, id) && !member.is_barred;
+    return will_report ? std::nullopt : known_end(context, facts, name);
+  }
   // A failure must be recorded as a halt, and only the report has it.
   const bool has_failed = member.phase_in(facts.present.trial()) == Phase::failed;
   // A barred member may yet die of the version, until it has gone back or has ended.

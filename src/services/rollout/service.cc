@@ -9,6 +9,7 @@
 #include "services/kv/questions.h"
 #include "services/rollout/member_rows.h"
 #include "services/rollout/orders.h"
+#include "services/rollout/permission.h"
 #include "services/rollout/saved_list.h"
 #include "services/rollout/witnesses.h"
 #include "wire/encoded.h"
@@ -111,6 +112,7 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
     return refuse(context, id,
                   {Errc::too_large,
                    "the cluster has rollouts for " + std::to_string(kRolloutsMax) + " prefixes already", ""});
+  own_ends_.on_accepted_step(step.prefix);
   const std::string& self = context.config.name;
   const auto [place, is_new] = sessions_.try_emplace(step.prefix, self, step);
   Session& session = place->second;
@@ -123,6 +125,11 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
       is_news(own->second.report, report_to_publish(context, session)))
     publish(context, session);
   done<StepRollout>(context, id, task);
+}
+
+void Rollouts::on_command(Context& context, CommandId id, const NoteRefusedStep& refused) {
+  own_ends_.on_refused_step(context.now.steady, refused.step);
+  done<NoteRefusedStep>(context, id, {});
 }
 
 void Rollouts::on_command(Context& context, CommandId id, const ControlRollout& control) {
@@ -209,6 +216,7 @@ void Rollouts::end_barred_sessions(Context& context) {
   for (auto& [prefix, session] : sessions_) {
     const bool is_allowed = own != nullptr && trust::allows(own->role, {trust::Resource::rollout, prefix});
     if (is_allowed || session.report().is_stopped) continue;
+    own_ends_.on_barred(context.now.steady, session.report(), session.process());
     session.on_barred();
     publish(context, session);
   }
@@ -338,11 +346,20 @@ bool Rollouts::on_ends(Context& context, const Origin& origin, ByteView body) {
   if (readable(context, message) == nullptr) return false;
   const auto tracker = trackers_.find(std::string(message->key));
   if (origin.answers_us()) {
-    if (tracker != trackers_.end()) tracker->second.on_ends(context, message->members);
+    if (tracker == trackers_.end()) return true;
+    const std::string& prefix = tracker->second.facts().prefix;
+    const bool is_allowed =
+        origin.sender == nullptr || permission_of(context, origin.sender->name, prefix) == Permission::allowed;
+    tracker->second.on_ends(context,
+                            is_allowed ? message->members : only_end_of(origin.sender->name, message->members));
     return true;
   }
-  const wire::RolloutEnds answer =
+  wire::RolloutEnds answer =
       tracker == trackers_.end() ? wire::RolloutEnds{message->key} : tracker->second.answer_ends(context, *message);
+  for (const auto& [prefix, end] : own_ends_.all(context.now.steady)) {
+    // Nobody believes what a barred member says about others.
+    if (report_key(prefix) == message->key) answer.members = {to_wire(context.config.name, end)};
+  }
   send_answer(context, origin.stream, wire::encoded(answer));
   return true;
 }

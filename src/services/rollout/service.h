@@ -5,6 +5,8 @@
 
 #include "services/rollout/departures.h"
 #include "services/rollout/hand_over.h"
+#include "services/rollout/own_end.h"
+#include "services/rollout/refused_step.h"
 #include "services/rollout/session.h"
 #include "services/rollout/tracker.h"
 
@@ -15,6 +17,7 @@ class Rollouts final : public Service {
   Rollouts(const Config& /*config*/, const base::Rng& /*rng*/) {}
 
   void on_command(Context& context, CommandId id, const StepRollout& step);
+  void on_command(Context& context, CommandId id, const NoteRefusedStep& refused);
   void on_command(Context& context, CommandId id, const ControlRollout& control);
   void on_command(Context& context, CommandId id, const ListRollouts& list);
   void on_command(Context& context, CommandId id, const ResumeRolloutParticipants& last);
@@ -72,6 +75,7 @@ class Rollouts final : public Service {
   enum class Life : std::uint8_t { running, shutting_down, leaving };
   Life life_ = Life::running;
   HandOver hand_over_;
+  OwnEnds own_ends_;
   ServiceRegistry* registry_ = nullptr;
   FormerParticipants former_;
   Departures departures_{former_};

@@ -125,7 +125,11 @@ EndsByPrefix Rollouts::ends_of_others(const Context& context) {
 
 EndsByPrefix Rollouts::ends_to_hand_over(const Context& context) {
   EndsByPrefix ends = ends_of_others(context);
+  for (const auto& [prefix, end] : own_ends_.all(context.now.steady)) {
+    if (!sessions_.contains(prefix)) ends[prefix][context.config.name] = end;
+  }
   for (const auto& [prefix, session] : sessions_) {
+    if (own_ends_.may_have_failed(context.now.steady, prefix)) continue;
     if (!session.can_vouch_for_end(trackers_.at(report_key(prefix)).facts())) continue;
     ends[prefix][context.config.name] = {.run = session.report().started,
                                          .has_left = life_ == Life::leaving,
@@ -200,11 +204,9 @@ void Rollouts::take_over_ends(const Context& context, const std::string& sender,
   const auto tracker = trackers_.find(report_key(prefix));
   // It may have been barred during its trial. Its reports no longer count, so nothing else tells its end from a
   // crash.
-  if (permission == Permission::barred && tracker != trackers_.end()) {
-    const auto own = std::ranges::find(ends.members, sender, &wire::RolloutEnds::Member::name);
-    if (own != ends.members.end() && tracker->second.facts().member(sender).is_known())
-      tracker->second.on_ends(context, {*own});
-  }
+  if (permission == Permission::barred && tracker != trackers_.end() &&
+      tracker->second.facts().members.contains(sender))
+    tracker->second.on_ends(context, only_end_of(sender, ends.members));
   if (permission != Permission::allowed) return;
   if (tracker != trackers_.end()) return tracker->second.on_ends(context, ends.members);
   for (const auto& told : ends.members) {

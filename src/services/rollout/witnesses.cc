@@ -51,6 +51,13 @@ wire::RolloutEnds::Member to_wire(std::string_view name, const OrderlyEnd& end) 
   return {name, end.run, static_cast<std::uint32_t>(seconds), end.has_left, end.is_announced, end.run_before};
 }
 
+std::vector<wire::RolloutEnds::Member> only_end_of(std::string_view name,
+                                                   const std::vector<wire::RolloutEnds::Member>& ends) {
+  const auto found = std::ranges::find(ends, name, &wire::RolloutEnds::Member::name);
+  if (found == ends.end()) return {};
+  return {*found};
+}
+
 OrderlyEnd from_wire(const wire::RolloutEnds::Member& told) {
   return {told.run, std::chrono::seconds(told.seconds_ago), told.has_left, told.is_announced, told.run_before};
 }

@@ -28,6 +28,9 @@ StreamId send_request(component::Context& context, MemberId member, ByteView mes
 void send_answer(component::Context& context, StreamId stream, ByteView message);
 
 wire::RolloutEnds::Member to_wire(std::string_view name, const OrderlyEnd& end);
+// A barred member is believed only about itself.
+std::vector<wire::RolloutEnds::Member> only_end_of(std::string_view name,
+                                                   const std::vector<wire::RolloutEnds::Member>& ends);
 OrderlyEnd from_wire(const wire::RolloutEnds::Member& told);
 
 }  // namespace hearsay::services::rollout

@@ -153,6 +153,7 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
       {910106, "a barred member had shut down in its turn, and its short return made the only witness forget that"},
       {919707, "an ephemeral member returned to a zone that was cut off, and was forgotten by its old timer"},
       {924516, "the only agent that might give orders could not name the members that another one missed"},
+      {960771, "a member was barred in its turn, and could not say how that had ended after all had restarted"},
       {960868, "a member that was still leaving was saved as one that had shut down, and would return"},
       {986022,
        "a new machine joined through a member that was shutting down, and the last agent never heard of it"},
