@@ -49,7 +49,8 @@ std::string note_of(const Facts& facts, const Participant& member) {
   if (!has_failed && report.halted_trial == run.trial()) return report.halted_failure;
   if (!has_failed && member.phase_in(facts.good.trial()) == Phase::failed)
     return "it has failed with the last good version: " + report.note;
-  if (!has_failed && report.phase == Phase::failed) return "";  // that version is over
+  // That version is over, but the member has not heard of it yet.
+  if (!has_failed && report.phase == Phase::failed) return report.is_still_unhealthy ? kStillUnhealthy : "";
   const bool tries_another = is_trying(report.phase) && !report.tried.empty() && report.tried != run.version;
   if (member.is_up() && tries_another && report.note.empty())
     return facts.is_good(report.tried) ? "it is still trying the last good version"

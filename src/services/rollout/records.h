@@ -32,6 +32,9 @@ inline constexpr std::string_view kPartialVersion = "partial";
 // While this record exists, the prefix may have only a part of a version, so every new one is halted. It is an End.
 inline constexpr const char* kRestoringRecord = "restoring";
 
+// Without the output of the check, which may change with every run, and would be gossiped each time.
+inline constexpr const char* kStillUnhealthy = "it has gone back, but its service is not healthy";
+
 // What a member that takes part publishes, and what its sync saves.
 struct Report {
   std::string prefix{};
@@ -60,6 +63,7 @@ struct Report {
   bool is_stopped = false;            // its sync does not run
   bool has_ended = false;             // its sync was told to end, or its agent leaves or shuts down
   bool has_turned_unhealthy = false;  // in this trial, and has not recovered yet
+  bool is_still_unhealthy = false;    // it has gone back, and a check has failed since
   std::uint32_t interruptions = 0;    // of this trial, by an end or a restart
   std::uint32_t repeats = 0;          // of tasks, ever; it is a part of their ids, so it is never reset
   bool is_edited = false;             // only in the saved text: the sync has changed it without its agent
@@ -113,6 +117,7 @@ struct Report {
     field("stopped", is_stopped);
     field("ended", has_ended);
     field("unhealthy", has_turned_unhealthy);
+    field("still_unhealthy", is_still_unhealthy);
     field("interruptions", interruptions);
     field("repeats", repeats);
     field("edited", is_edited);

@@ -18,8 +18,6 @@ constexpr std::uint32_t kInterruptionsMax = 2;
 // Before the last try, so that restarts which have nothing to do with the version do not halt it.
 constexpr Duration kCalmBeforeLastTry = std::chrono::seconds(30);
 
-// Without the output of the check, which may change with every run, and would be gossiped each time.
-constexpr const char* kStillUnhealthy = "it has gone back, but its service is not healthy";
 constexpr const char* kAwaitsCheck =
     "its soak has not begun, because no check has run since it applied the version";
 
@@ -583,12 +581,13 @@ void Session::write_note(const Input& in) {
   const bool is_held_up = !step.not_ready.empty() && (waits_for_turn || cannot_begin);
   report_.is_held_up = is_held_up || awaits_calm(in) || in.facts.lacks_room;
   report_.is_stuck = (is_held_up && step.is_stuck) || in.facts.lacks_room;
-  if (report_.phase == Phase::failed) return;
-  report_.note = is_done(step) ? step.fault : "";
   const bool has_gone_back =
       !is_trying(report_.phase) && !report_.tried.empty() && !report_.has.empty() && report_.has != report_.tried;
   const bool was_checked_since = step.health_age <= in.now - has_since_;
-  if (has_gone_back && was_checked_since && !step.unhealthy.empty()) report_.note = kStillUnhealthy;
+  report_.is_still_unhealthy = has_gone_back && was_checked_since && !step.unhealthy.empty();
+  if (report_.phase == Phase::failed) return;
+  report_.note = is_done(step) ? step.fault : "";
+  if (report_.is_still_unhealthy) report_.note = kStillUnhealthy;
   if (report_.phase == Phase::soaking) report_.note = awaits_first_check(in) ? kAwaitsCheck : step.unhealthy;
   if (awaits_calm(in)) report_.note = calm_note();
   if (is_held_up) report_.note = step.not_ready;

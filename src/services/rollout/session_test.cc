@@ -427,9 +427,11 @@ TEST_F(RolloutSession, a_member_that_stays_unhealthy_with_the_last_good_version_
   unhealthy = "web is critical";
   run(3);
   facts.present = {"old", "4"};
-  run(2);
-  EXPECT_EQ(with_member_rows(facts, verdict()).members.at(0).note,
-            "it has gone back, but its service is not healthy");
+  for (const int seconds : {0, 2}) {
+    run(seconds);
+    EXPECT_EQ(with_member_rows(facts, verdict()).members.at(0).note,
+              "it has gone back, but its service is not healthy");
+  }
 }
 
 TEST_F(RolloutSession, a_failure_that_nobody_can_record_outlasts_its_member) {
