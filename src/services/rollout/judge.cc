@@ -512,6 +512,9 @@ class Judge {
       if (report.phase == Phase::waiting && !report.note.empty() &&
           (report.is_held_up || report.format < kReportFormat))
         return say(State::running, name + ": " + report.note);
+      if (report.is_new && report.phase == Phase::applying && !report.note.empty())
+        return say(State::running,
+                   name + " may still be booting, so it tries its first files again: " + report.note);
     }
     for (std::size_t place = open.size(); place < queue_.order.size(); ++place) {
       const Participant& member = facts_.member(queue_.order[place]);

@@ -18,6 +18,8 @@ constexpr std::uint32_t kInterruptionsMax = 2;
 // Before the last try, so that restarts which have nothing to do with the version do not halt it.
 constexpr Duration kCalmBeforeLastTry = std::chrono::seconds(30);
 
+constexpr const char* kAwaitsBoot =
+    "its service has not been healthy since the sync started, so it may still be booting";
 constexpr const char* kAwaitsCheck =
     "its soak has not begun, because no check has run since it applied the version";
 
@@ -172,6 +174,7 @@ void Session::judge_crash(const Input& in) {
 void Session::on_start(WallTime now) {
   const auto unix_ms = std::max<std::int64_t>(now.time_since_epoch() / std::chrono::milliseconds(1), 0);
   running_since_ = kNever;
+  was_ever_healthy_ = false;
   orderly_run_before_ = report_.has_ended ? report_.started : 0;
   report_.resumed_from = report_.first_start();
   report_.started = std::max(report_.started + 1, static_cast<std::uint64_t>(unix_ms));
@@ -219,6 +222,7 @@ void Session::move(const Input& in, Event event) {
 RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts, const Verdicts& verdicts) {
   const Input in{now, step, facts, verdicts};
   running_since_ = std::min(running_since_, now);
+  was_ever_healthy_ = was_ever_healthy_ || step.unhealthy.empty();
   notice_gap(in);
   const std::string had = report_.has;
   take_result(step);
@@ -412,6 +416,7 @@ void Session::update_fallback(const Input& in) {
 void Session::take_first_files(const Input& in) {
   report_.fallback = in.facts.good.version;
   report_.is_unproven = true;
+  has_taken_good_ = report_.phase == Phase::waiting;  // otherwise it has taken another version for the first one
   begin_without_turn(in, in.facts.good);
 }
 
@@ -438,8 +443,17 @@ bool Session::follows_late_turns(const Input& in) const {
   return is_behind(report_, in.facts) || (is_engaged && report_.trial == in.facts.good.trial());
 }
 
+// If the commands fail with the last good version, the machine is probably still booting. In a turn, their first
+// failure would halt the next version.
+bool Session::awaits_first_commands(const Input& in) const {
+  const bool is_taking_good = has_taken_good_ && report_.is_new && report_.phase == Phase::applying;
+  return is_taking_good && in.step.not_ready.empty() && in.now - since_ < recovery_time(in.step) &&
+         !in.facts.shown().orders.is_at_once;
+}
+
 void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
   next_.clear();
+  if (report_.trial != run.trial() && awaits_first_commands(in)) return;
   // While a first version fails elsewhere, it must not replace files that work.
   const bool has_own_files = report_.fallback == kLocalVersion && report_.tried.empty();
   if (has_own_files && verdict.course == Verdict::Course::take_now && !member_retrying(in.facts).empty()) return;
@@ -481,6 +495,12 @@ bool Session::awaits_calm(const Input& in) const {
          in.now - running_since_ < kCalmBeforeLastTry && !in.facts.shown().orders.is_at_once;
 }
 
+// A machine that is still booting would fail any version. It gets as much time as a new one.
+bool Session::awaits_boot(const Input& in) const {
+  const bool may_be_booting = !was_ever_healthy_ && in.now - running_since_ < in.step.soak + kRecoveryMax;
+  return may_be_booting && report_.phase == Phase::waiting && !next_.empty() && !in.facts.shown().orders.is_at_once;
+}
+
 void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict) {
   const StepRollout& step = in.step;
   next_ = run.version;
@@ -496,7 +516,7 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
   const bool is_ready = is_prepared ? step.not_ready.empty() : !step.prepared;
   // It cannot speak for a change that it does not get. After the stages it catches up like any other.
   const bool stands_aside = is_excluded && &run == &in.facts.present;
-  if (!verdict.may_begin.contains(self_) || !is_ready || stands_aside || awaits_calm(in))
+  if (!verdict.may_begin.contains(self_) || !is_ready || stands_aside || awaits_calm(in) || awaits_boot(in))
     return move(in, Event::withdrawal);
   if (report_.phase == Phase::waiting) return move(in, Event::turn);
   if (!verdict.is_confirmed || verdict.unheard.contains(self_) || in.now - since_ < kAnnouncement) return;
@@ -579,7 +599,7 @@ void Session::write_note(const Input& in) {
   const bool waits_for_turn = report_.phase == Phase::waiting && is_prepared_for(step, in.facts, next_);
   const bool cannot_begin = !task_.id.empty() && !is_done(step) && step.prepared == task_.version;
   const bool is_held_up = !step.not_ready.empty() && (waits_for_turn || cannot_begin);
-  report_.is_held_up = is_held_up || awaits_calm(in) || in.facts.lacks_room;
+  report_.is_held_up = is_held_up || awaits_calm(in) || awaits_boot(in) || in.facts.lacks_room;
   report_.is_stuck = (is_held_up && step.is_stuck) || in.facts.lacks_room;
   const bool has_gone_back =
       !is_trying(report_.phase) && !report_.tried.empty() && !report_.has.empty() && report_.has != report_.tried;
@@ -589,6 +609,7 @@ void Session::write_note(const Input& in) {
   report_.note = is_done(step) ? step.fault : "";
   if (report_.is_still_unhealthy) report_.note = kStillUnhealthy;
   if (report_.phase == Phase::soaking) report_.note = awaits_first_check(in) ? kAwaitsCheck : step.unhealthy;
+  if (awaits_boot(in)) report_.note = kAwaitsBoot;
   if (awaits_calm(in)) report_.note = calm_note();
   if (is_held_up) report_.note = step.not_ready;
   if (in.facts.lacks_room) report_.note = "its agent has no room for all keys (kv.bytes_max)";

@@ -81,8 +81,10 @@ class Session {
   void take_first_files(const Input& in);
   void begin_without_turn(const Input& in, const Run& run);
   bool follows_late_turns(const Input& in) const;
+  bool awaits_first_commands(const Input& in) const;
   void follow(const Input& in, const Run& run, const Verdict& verdict);
   bool awaits_calm(const Input& in) const;
+  bool awaits_boot(const Input& in) const;
   void take_turn(const Input& in, const Run& run, const Verdict& verdict);
   void pass_on_failure(const Input& in);
   void bear_witness(const Input& in);
@@ -118,6 +120,8 @@ class Session {
   bool had_planned_turn_ = false;           // its last one, as opposed to a turn among the late members
   std::uint32_t undone_interruptions_ = 0;  // it had gone back from these when its turn began
   std::optional<bool> was_healthy_;         // before it applied the version; none: this agent has started since
+  bool was_ever_healthy_ = false;           // since the last start
+  bool has_taken_good_ = false;             // as its first files
   bool had_contact_ = false;                // with another member, during this trial
 };
 

@@ -85,6 +85,7 @@ class RolloutSession : public RolloutFleet {
 
 TEST_F(RolloutSession, a_fix_has_the_soak_time_to_make_a_member_healthy) {
   unhealthy = "web is critical";
+  EXPECT_EQ(run(45), "old") << "it might have been booting";
   EXPECT_EQ(run(25), "new");
   unhealthy.clear();
   run(30);
@@ -486,6 +487,38 @@ TEST_F(RolloutSession, a_new_machine_needs_no_turn_but_is_watched) {
   EXPECT_EQ(verdict().due, Verdict::Due::nothing);
   EXPECT_EQ(run(10), "new");
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(RolloutSession, a_member_that_has_just_started_takes_its_turn_once_its_service_is_healthy) {
+  unhealthy = "web is starting";
+  EXPECT_EQ(run(40), "old");
+  EXPECT_TRUE(verdict().rollout.line().ends_with("so it may still be booting"));
+  unhealthy.clear();
+  EXPECT_EQ(run(3), "new");
+}
+
+class BootingMachine : public RolloutSession {
+ protected:
+  BootingMachine() {
+    machine = {};
+    machine.present.clear();
+    machine.failure = "nginx is not running";
+    reboot();
+  }
+};
+
+TEST_F(BootingMachine, takes_its_turn_once_its_commands_work) {
+  EXPECT_EQ(run(40), "old");
+  EXPECT_EQ(verdict().rollout.line(),
+            "stage 1 of 3: a may still be booting, so it tries its first files again: nginx is not running");
+  machine.failure.clear();
+  EXPECT_EQ(run(10), "new");
+  EXPECT_EQ(own().phase, Phase::soaking);
+}
+
+TEST_F(BootingMachine, tries_the_next_version_when_its_time_is_over) {
+  run(50);
+  EXPECT_EQ(machine.applied["new"], 1);
 }
 
 // Member a is the only one, and "new" was there before its sync.

@@ -50,6 +50,7 @@ struct ClusterPlan {
   bool limited_roles = false;                          // ... and only the first one may write every key
   std::size_t without_sync = 0;                        // this many nodes take no part in rollouts: n1, n3, ...
   bool tagged_versions = false;  // half of the versions change only a file that n2, n5, ... do not get
+  bool slow_services = false;    // after a machine's start, its service may be unhealthy for longer than a soak
   bool boot_scripts = false;     // machines with files run `--once --last-good` before their sync
   bool one_deployer = false;     // with limited roles: only the first node may write versions and their records
 };

@@ -18,6 +18,10 @@ RolledVersion::Flaw RolledMachine::flaw() const {
 }
 
 void RolledMachine::add_health(StepRollout& step) const {
+  if (agents_.cluster().elapsed() < booted_at) {
+    step.unhealthy = "it is booting";
+    return;
+  }
   const Duration broken_for = agents_.cluster().elapsed() - since_ - kHealthyAtFirst;
   if (flaw() == RolledVersion::Flaw::none || broken_for < Duration{}) return;
   if (hangs_when_broken && flaw() == RolledVersion::Flaw::turns_unhealthy && broken_for < kCheckTimeout) {

@@ -28,6 +28,7 @@ class RolledMachine final : public services::rollout::Machine {
   bool is_running = false;         // its program
   bool is_barred = false;          // its agent has refused its last step, for lack of the permission
   bool hangs_when_broken = false;  // so its check fails only at the timeout
+  Duration booted_at{};            // its service is unhealthy until then
   std::optional<services::rollout::Follower> sync;
   Rollout status;  // that its agent has last shown
 

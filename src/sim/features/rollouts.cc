@@ -19,6 +19,8 @@ using Flaw = RolledVersion::Flaw;
 using services::rollout::kLocalVersion;
 
 constexpr Duration kStepPause = std::chrono::milliseconds(500);
+// The manual allows a soak and 15 s, and a machine's clock may run fast by a tenth.
+constexpr Duration kBootMax = std::chrono::seconds(15);
 constexpr unsigned kOperatorPauseSeconds = 10;
 
 std::string id_of_value(const std::string& value) { return services::rollout::version_of({{"conf", value}}); }
@@ -47,6 +49,7 @@ class StagedVersions final : public Feature {
       agents_.ask(place, WriteState{{{std::string(state_keys::kRelease), "simulated"}}});
       return watch(place);
     }
+    if (agents_.plan().slow_services) machine.booted_at = agents_.cluster().elapsed() + boot_rng_.within(kBootMax);
     if (is_new && may_have_own_files_ && rng_.chance(0.5)) machine.directory.present = kLocalVersion;
     if (agents_.plan().boot_scripts) machine.run_boot_script();
     machine.sync.emplace(machine, StepRollout{.prefix = kRolledPrefix,
@@ -312,6 +315,7 @@ class StagedVersions final : public Feature {
   const bool is_used_ =
       has_fault(agents_.plan(), Fault::What::rollout) || has_fault(agents_.plan(), Fault::What::deadly_rollout);
   base::Rng rng_ = base::Rng(agents_.plan().seed).fork("first syncs");
+  base::Rng boot_rng_ = base::Rng(agents_.plan().seed).fork("boots");
   const bool may_have_own_files_ = rng_.chance(0.25);
   const bool do_services_hang_ = base::Rng(agents_.plan().seed).fork("hanging services").chance(0.2);
   std::map<std::string, RolledVersion> versions_;

@@ -152,6 +152,11 @@ ClusterPlan with_early_verdicts(ClusterPlan plan) {
   return plan;
 }
 
+ClusterPlan with_slow_services(ClusterPlan plan) {
+  plan.slow_services = base::Rng(plan.seed).fork("slow services").chance(0.25);
+  return plan;
+}
+
 ClusterPlan with_final_shutdowns(ClusterPlan plan) {
   if (base::Rng(plan.seed).fork("final shutdowns").chance(0.5)) return plan;
   base::Rng rng = base::Rng(plan.seed).fork("scale-in");

@@ -24,5 +24,7 @@ ClusterPlan with_autoscaled_fleet(base::Rng rng, ClusterPlan plan);
 ClusterPlan with_early_verdicts(ClusterPlan plan);
 // In half of the plans, most machines that shut down never return. Otherwise a wait for them would end by itself.
 ClusterPlan with_final_shutdowns(ClusterPlan plan);
+// In a quarter of the plans, a machine may get its turn while its service is still booting.
+ClusterPlan with_slow_services(ClusterPlan plan);
 
 }  // namespace hearsay::sim

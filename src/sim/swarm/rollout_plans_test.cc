@@ -131,13 +131,13 @@ TEST(Swarm, seeds_of_fleets_with_early_verdicts_that_once_failed_do_not_fail_aga
       {757287, 30, "two members left at once, and the one that knew the last member did not pass the other end on"},
   };
   for (const auto& [seed, pause_seconds, why] : kFound) {
-    ClusterPlan plan = rollout_swarm_plan(seed);
+    ClusterPlan plan = with_final_shutdowns(returning_fleet_plan(seed));
     plan.config.crash.pause_max = std::chrono::seconds(pause_seconds);
     expect_to_hold(plan, why);
   }
 }
 
-TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
+TEST(Swarm, seeds_of_rollouts_with_quick_services_that_once_failed_do_not_fail_again) {
   constexpr std::pair<std::uint64_t, const char*> kFound[] = {
       {744811, "the only witness of an unrecorded failure had no sync, and did not pass it on"},
       {763740,
@@ -158,6 +158,15 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
       {986022,
        "a new machine joined through a member that was shutting down, and the last agent never heard of it"},
       {10000499, "a member shut down unheard in its trial, and its next run was too short to report"},
+  };
+  for (const auto& [seed, why] : kFound)
+    expect_to_hold(with_early_verdicts(with_final_shutdowns(returning_fleet_plan(seed))), why);
+}
+
+TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
+  constexpr std::pair<std::uint64_t, const char*> kFound[] = {
+      {1047152, "a machine without files got its turn while it was still booting"},
+      {1053389, "the writer had seen the last members leave just before its write, and then restarted"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
 }

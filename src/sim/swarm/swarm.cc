@@ -349,7 +349,7 @@ ClusterPlan returning_fleet_plan(std::uint64_t seed) {
 }
 
 ClusterPlan rollout_swarm_plan(std::uint64_t seed) {
-  return with_early_verdicts(with_final_shutdowns(returning_fleet_plan(seed)));
+  return with_slow_services(with_early_verdicts(with_final_shutdowns(returning_fleet_plan(seed))));
 }
 
 ClusterPlan swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, false); }
