@@ -135,6 +135,7 @@ void HeartbeatTable::ask_newcomer(Context& context, Newcomer& newcomer) {
 }
 
 void HeartbeatTable::say_farewell_to_newcomers(Context& context) const {
+  if (!context.config.crash.watch) return;
   const std::string& self = context.config.name;
   const wire::Excuse farewell{self, self, Incarnation{context.members.self_row().incarnation}, true};
   for (const Newcomer& newcomer : newcomers_) {
