@@ -5,6 +5,7 @@
 #pragma once
 
 #include "services/rollout/judge.h"
+#include "services/rollout/trial.h"
 
 namespace hearsay::services::rollout {
 
@@ -13,19 +14,10 @@ inline constexpr Duration kAnnouncement = std::chrono::milliseconds(500);
 inline constexpr Duration kStepMax = std::chrono::seconds(10);
 // A member that was healthy before has at most this long to be healthy again after it has applied a version.
 inline constexpr Duration kRecoveryMax = std::chrono::seconds(15);
+// Before the last try, so that restarts which have nothing to do with the version do not halt it.
+inline constexpr Duration kCalmBeforeLastTry = std::chrono::seconds(30);
 
 inline constexpr const char* kCrashed = "its agent or machine restarted after it had applied the version";
-
-// These change a report. A sync that has lost its agent applies them to its saved one.
-void fail_trial(Report& report, const std::string& why);
-// The soak begins again, unless that has happened too often.
-void restart_trial(Report& report);
-// The trial ends without a result, and the member goes back.
-void withdraw_from_trial(Report& report);
-// The same, if the version may be the cause. That counts as a failure if it happens too often.
-void interrupt_trial(Report& report);
-// The sync was told to end. A version that has passed stays.
-void end_in_order(Report& report);
 
 class Session {
  public:
@@ -58,6 +50,10 @@ class Session {
     const StepRollout& step;
     const Facts& facts;
     const Verdicts& verdicts;
+    // Whether the program's word on its readiness is about this version.
+    bool is_prepared_for(const std::string& version) const {
+      return !version.empty() && step.prepared.value_or(facts.present.version) == version;
+    }
   };
   void move(const Input& in, Event event);
   bool is_done(const StepRollout& step) const { return !task_.id.empty() && step.done == task_.id; }
@@ -76,6 +72,8 @@ class Session {
   void watch(const Input& in);
   void watch_health(const Input& in);
   Duration recovery_time(const StepRollout& step) const;
+
+  // session_turns.cc
   void keep_unknown_failure(const Facts& facts);
   void update_fallback(const Input& in);
   void take_first_files(const Input& in);
@@ -88,6 +86,8 @@ class Session {
   void take_turn(const Input& in, const Run& run, const Verdict& verdict);
   void pass_on_failure(const Input& in);
   void bear_witness(const Input& in);
+
+  // session_answer.cc
   RolloutTask choose_task(const Input& in) const;
   RolloutTask fallback_task(const Input& in) const;
   bool awaits_first_check(const Input& in) const;

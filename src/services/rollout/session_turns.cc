@@ -1,0 +1,189 @@
+// The part of a session that finds the events which follow from the verdicts: turns, halts and new versions.
+#include <utility>
+
+#include "base/check.h"
+#include "services/rollout/first_version.h"
+#include "services/rollout/queue.h"
+#include "services/rollout/session.h"
+
+namespace hearsay::services::rollout {
+
+// An agent that starts from a backup, or has lost its last writes, takes an earlier trial for the present one.
+void Session::keep_unknown_failure(const Facts& facts) {
+  const bool is_known = report_.trial == facts.present.trial() || report_.trial == facts.good.trial();
+  if (!std::exchange(has_read_store_, true) && report_.phase == Phase::failed && !is_known) {
+    report_.unknown_trial = report_.trial;
+    report_.unknown_failure = report_.note;
+  }
+  const bool is_recorded = report_.unknown_trial == facts.shown().trial() && facts.shown().halt;
+  const bool is_outdated = report_.phase == Phase::passed && !report_.is_late;
+  if (is_recorded || is_outdated) report_.unknown_trial = report_.unknown_failure = "";
+}
+
+void Session::update_fallback(const Input& in) {
+  const std::string& good = in.facts.good.version;
+  // It may have been away while its version became good, and was replaced.
+  const bool has_become_good =
+      report_.passed == good || (report_.has == report_.passed && report_.passed != in.facts.present.version &&
+                                 in.facts.once_good.contains(report_.passed));
+  // Without any fallback, a version that has passed here is better than none.
+  if (!report_.passed.empty() && (has_become_good || report_.fallback.empty())) {
+    report_.fallback = report_.passed;
+    report_.is_unproven = false;
+  }
+  const Verdict& present = in.verdicts.present;
+  const bool is_over = present.course == Verdict::Course::go_back || in.facts.is_present_good();
+  // It keeps a replaced version only to spare itself a change before the next one, which nobody can try now.
+  const bool waits_in_vain = report_.passed != in.facts.present.version && present.has_nobody_to_try;
+  if ((is_over || waits_in_vain) && report_.passed != good) report_.passed.clear();
+
+  const bool has_own_files = report_.tried.empty() && !report_.has.empty() && report_.has != good;
+  if (report_.fallback.empty() && has_own_files) {
+    report_.fallback = report_.has;
+    report_.is_unproven = true;
+  }
+  if (report_.fallback.empty() && !good.empty()) take_first_files(in);
+}
+
+// A member without files has nothing that a turn would protect, and an autoscaler is waiting for it.
+void Session::take_first_files(const Input& in) {
+  report_.fallback = in.facts.good.version;
+  report_.is_unproven = true;
+  has_taken_good_ = report_.phase == Phase::waiting;  // otherwise it has taken another version for the first one
+  begin_without_turn(in, in.facts.good);
+}
+
+void Session::begin_without_turn(const Input& in, const Run& run) {
+  if (report_.phase != Phase::waiting) return;
+  move(in, Event::first_boot);
+  CHECK(report_.phase == Phase::applying);
+  report_.trial = run.trial();
+  report_.tried = run.version;
+  report_.is_late = report_.is_new = true;
+  // If the version kills this member, the others must know that it had begun.
+  if (!in.facts.is_alone) heard_at_ = later(in.now, kAnnouncement);
+  had_contact_ = false;
+}
+
+// A member tries one version at a time, and the newer one comes first.
+bool Session::follows_late_turns(const Input& in) const {
+  if (in.facts.is_present_good()) return true;
+  const bool is_engaged = report_.phase != Phase::waiting;
+  const Run& present = in.facts.present;
+  // It reports a failure until that is recorded.
+  if (is_engaged && report_.trial == present.trial() && !present.halt) return false;
+  if (in.verdicts.present.may_begin.contains(self_)) return false;
+  return is_behind(report_, in.facts) || (is_engaged && report_.trial == in.facts.good.trial());
+}
+
+// If the commands fail with the last good version, the machine is probably still booting. In a turn, their first
+// failure would halt the next version.
+bool Session::awaits_first_commands(const Input& in) const {
+  const bool is_taking_good = has_taken_good_ && report_.is_new && report_.phase == Phase::applying;
+  return is_taking_good && in.step.not_ready.empty() && in.now - since_ < recovery_time(in.step) &&
+         !in.facts.shown().orders.is_at_once;
+}
+
+void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
+  next_.clear();
+  if (report_.trial != run.trial() && awaits_first_commands(in)) return;
+  // While a first version fails elsewhere, it must not replace files that work.
+  const bool has_own_files = report_.fallback == kLocalVersion && report_.tried.empty();
+  if (has_own_files && verdict.course == Verdict::Course::take_now && !member_retrying(in.facts).empty()) return;
+  if (report_.trial != run.trial()) {
+    // A second version must not send it through files that are older than the first.
+    if (report_.is_new && report_.phase == Phase::soaking && in.facts.is_good(report_.has))
+      report_.fallback = report_.has;
+    const bool is_unfinished = report_.phase == Phase::applying || report_.phase == Phase::soaking;
+    if (is_unfinished && report_.is_late && !report_.is_new) report_.postponed = report_.tried;
+    if (report_.phase == Phase::failed) {
+      report_.halted_trial = report_.trial;
+      report_.halted_failure = report_.note;
+    }
+    move(in, Event::new_trial);
+    report_.trial = run.trial();
+    report_.interruptions = 0;
+    report_.has_turned_unhealthy = false;
+  }
+  const bool is_late = &run == &in.facts.good;
+  const bool is_skipped = (is_late ? run.orders.left_out : run.orders.skipped).contains(self_);
+  if (verdict.course == Verdict::Course::go_back || is_skipped) return move(in, Event::withdrawal);
+  if (verdict.course == Verdict::Course::take_now || (has_own_files && admits_first_syncs(in.facts)))
+    return begin_without_turn(in, run);
+  if (is_late && !is_behind(report_, in.facts)) {
+    // The next late members count those that have passed before them. One that had its turn in the plan was not
+    // away with them, so it cannot stand for them.
+    const bool is_awaited =
+        report_.is_late && !report_.is_new && !had_planned_turn_ && verdict.rollout.state != Rollout::State::done;
+    if (!is_awaited || report_.phase != Phase::passed) move(in, Event::withdrawal);
+    return;
+  }
+  if (report_.phase == Phase::waiting || report_.phase == Phase::announced) take_turn(in, run, verdict);
+  report_.is_late = is_late && report_.phase != Phase::waiting;
+}
+
+// Another end would halt the version. That is a sign of its fault only if the machine stays up without it.
+bool Session::awaits_calm(const Input& in) const {
+  return report_.phase == Phase::waiting && !next_.empty() && report_.interruptions >= kInterruptionsMax &&
+         in.now - running_since_ < kCalmBeforeLastTry && !in.facts.shown().orders.is_at_once;
+}
+
+// A machine that is still booting would fail any version. It gets as much time as a new one.
+bool Session::awaits_boot(const Input& in) const {
+  const bool may_be_booting = !was_ever_healthy_ && in.now - running_since_ < in.step.soak + kRecoveryMax;
+  return may_be_booting && report_.phase == Phase::waiting && !next_.empty() && !in.facts.shown().orders.is_at_once;
+}
+
+void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict) {
+  const StepRollout& step = in.step;
+  next_ = run.version;
+  const bool is_prepared = in.is_prepared_for(run.version);
+  const bool is_excluded = is_prepared && step.is_excluded;
+  if (is_excluded) {
+    report_.excluded = run.version;
+    was_excluded_while_behind_ = &run == &in.facts.present && report_.fallback != in.facts.good.version;
+  } else if (was_excluded_while_behind_ && report_.excluded == run.version && &run == &in.facts.good) {
+    report_.excluded.clear();
+  }
+  if (is_prepared && !is_excluded && &run == &in.facts.present) report_.excluded.clear();
+  const bool is_ready = is_prepared ? step.not_ready.empty() : !step.prepared;
+  // It cannot speak for a change that it does not get. After the stages it catches up like any other.
+  const bool stands_aside = is_excluded && &run == &in.facts.present;
+  if (!verdict.may_begin.contains(self_) || !is_ready || stands_aside || awaits_calm(in) || awaits_boot(in))
+    return move(in, Event::withdrawal);
+  if (report_.phase == Phase::waiting) return move(in, Event::turn);
+  if (!verdict.is_confirmed || verdict.unheard.contains(self_) || in.now - since_ < kAnnouncement) return;
+  move(in, Event::confirmed);
+  CHECK(report_.phase == Phase::applying);
+  report_.tried = run.version;
+  undone_interruptions_ = report_.has == report_.fallback ? report_.interruptions : 0;
+  had_planned_turn_ = &run == &in.facts.present;
+  was_healthy_ = step.unhealthy.empty();
+  had_contact_ = !in.facts.is_cut_off;
+}
+
+// The member that has failed may be gone before one comes that may write the record. This one may itself follow the
+// other version meanwhile.
+void Session::pass_on_failure(const Input& in) {
+  const Verdicts& verdicts = in.verdicts;
+  const bool is_about_late_turns = verdicts.late.has_unrecorded_failure() &&
+                                   !verdicts.present.has_unrecorded_failure() && verdicts.present.lost.empty();
+  const Verdict& verdict = is_about_late_turns ? verdicts.late : verdicts.present;
+  const std::string trial = (is_about_late_turns ? in.facts.good : in.facts.present).trial();
+  report_.failure = verdict.has_unrecorded_failure() ? verdict.failure.failure : "";
+  report_.lost = verdict.has_unrecorded_failure() ? verdict.failure.member : verdict.lost;
+  const bool has_news = !report_.lost.empty() || !report_.failure.empty();
+  report_.lost_in = has_news && trial != report_.trial ? trial : "";
+}
+
+void Session::bear_witness(const Input& in) {
+  pass_on_failure(in);
+  const Verdict& present = in.verdicts.present;
+  report_.confirms.clear();
+  if (present.witness == self_) report_.confirms = present.announcements;
+  for (const Verdict* verdict : {&in.verdicts.present, &in.verdicts.late}) {
+    if (!verdict->stage_id.empty()) report_.confirms.push_back(verdict->stage_id);
+  }
+}
+
+}  // namespace hearsay::services::rollout

@@ -1,0 +1,28 @@
+// How the events of phases.h change a member's report. Its agent applies them in a Session. A sync that has lost
+// its agent applies them to its saved report.
+#pragma once
+
+#include <string>
+
+#include "services/rollout/records.h"
+
+namespace hearsay::services::rollout {
+
+// More restarts during one trial are no coincidence.
+inline constexpr std::uint32_t kInterruptionsMax = 2;
+
+// Makes every transition between phases. False: the event means nothing in the present one.
+bool apply_event(Report& report, Event event);
+// One too many fails the trial.
+void count_interruption(Report& report);
+void fail_trial(Report& report, const std::string& why);
+// The soak begins again, unless that has happened too often.
+void restart_trial(Report& report);
+// The trial ends without a result, and the member goes back.
+void withdraw_from_trial(Report& report);
+// The same, if the version may be the cause. That counts as a failure if it happens too often.
+void interrupt_trial(Report& report);
+// The sync was told to end. A version that has passed stays.
+void end_in_order(Report& report);
+
+}  // namespace hearsay::services::rollout
