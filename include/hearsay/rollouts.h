@@ -1,7 +1,8 @@
 // Applies each new version of the keys under a prefix in stages, and takes it back if it fails (docs/rollouts.md).
 // `hearsay kv sync --stages` runs this loop on each member, and so can a program:
 //
-//   StepRollout step{.prefix = "web/", .stages = "1,10%", .soak = 30s, .process = random_text()};
+//   StepRollout step{.prefix = "web/", .stages = "1,10%", .soak = 30s};
+//   step.process = std::to_string(std::random_device{}());
 //   for (;; std::this_thread::sleep_for(500ms)) {
 //     const RolloutTask task = host->ask(step, 5s).value();
 //     step.memory = task.memory;  // and save it
