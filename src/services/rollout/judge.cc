@@ -4,10 +4,12 @@
 #include <iterator>
 
 #include "base/check.h"
+#include "base/duration_text.h"
 #include "base/listed.h"
 #include "services/rollout/first_version.h"
 #include "services/rollout/plan.h"
 #include "services/rollout/stages.h"
+#include "services/rollout/trial.h"
 
 namespace hearsay::services::rollout {
 namespace {
@@ -214,6 +216,19 @@ class Judge {
     return failure_of("", std::to_string(count) + " members have shut down while they tried the version");
   }
 
+  // One more would halt the version. That is a sign of its fault only if machines stay up without it, so a scale-in
+  // gets the time to end, or to show itself on other members.
+  bool awaits_calm() const {
+    if (is_late_ || run_.orders.is_at_once) return false;
+    const std::set<std::string>& interrupted = run_.plan.value().interrupted;
+    const auto has_just_ended = [this](const std::string& name) {
+      const Participant& member = facts_.member(name);
+      return member.is_known() && (member.is_up() ? member.reporting_for : member.absent_for) < kCalmBeforeLastTry;
+    };
+    return std::ranges::any_of(interrupted, has_just_ended) &&
+           interrupted.size() == shutdowns_allowed(facts_, queue_);
+  }
+
   // An autoscaler ends unhealthy machines in order, and may do so before their time to recover is over. A scale-in
   // can hit a few in that time, too. So they do not halt the version, but still count towards the share that must
   // pass. As after a failure, a skip alone does not change that.
@@ -283,7 +298,7 @@ class Judge {
       return !member.is_known() || ((member.presence == Presence::unsure || is_in_other_run) && is_watched(member));
     });
     const bool may_be_halted = (is_late_ ? facts_.awaits_late_records : facts_.awaits_records) && queue_.begun == 0;
-    if (run_.orders.is_at_once || (has_share && !is_in_doubt && !may_be_halted))
+    if (run_.orders.is_at_once || (has_share && !is_in_doubt && !may_be_halted && !awaits_calm()))
       verdict_.may_begin = {queue_.order.begin(), open_end};
     // A member beyond the stage may already have its confirmations, and the others may not see it.
     const bool fits_into_stage = queue_.begun <= queue_.open();
@@ -506,6 +521,9 @@ class Judge {
     if (const auto& names = by_phase[Phase::soaking]; !names.empty())
       return say(State::running, some_of(names, " has applied it, and is being watched",
                                          " have applied it, and are being watched"));
+    if (awaits_calm())
+      return say(State::running, "members have shut down while they tried the version, so it pauses for up to " +
+                                     base::duration_text(kCalmBeforeLastTry) + " in case that is a scale-in");
     const auto& waiting = by_phase[Phase::waiting];
     for (const std::string& name : waiting) {
       const Report& report = facts_.member(name).report;

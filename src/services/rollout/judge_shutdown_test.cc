@@ -10,10 +10,25 @@ TEST_F(RolloutWithShutdowns, a_version_that_shuts_down_one_machine_after_another
   for (const char* name : {"a", "b", "c"}) {
     EXPECT_EQ(allowed(), name);
     set(name, Phase::applying);
-    set(name, Presence::departed, kAbsentWait);
+    set(name, Presence::departed, 30s);
     facts.present.plan = revise_plan(facts);
   }
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(RolloutWithShutdowns, the_turn_in_which_a_shutdown_would_halt_the_version_waits_for_the_end_of_a_scale_in) {
+  for (const char* name : {"a", "b"}) {
+    EXPECT_EQ(allowed(), name);
+    set(name, Phase::applying);
+    set(name, Presence::departed, kAbsentWait);
+    facts.present.plan = revise_plan(facts);
+  }
+  EXPECT_EQ(allowed(), "");
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::running);
+  EXPECT_TRUE(verdict().rollout.reason.ends_with("it pauses for up to 30s in case that is a scale-in"));
+  set("f", Presence::departed);
+  facts.present.plan = revise_plan(facts);
+  EXPECT_EQ(allowed(), "c") << "one that never had the version has ended, too";
 }
 
 TEST_F(RolloutWithShutdowns, a_scale_in_that_takes_the_member_that_has_passed_is_not_blamed_on_the_version) {

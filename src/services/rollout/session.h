@@ -14,8 +14,6 @@ inline constexpr Duration kAnnouncement = std::chrono::milliseconds(500);
 inline constexpr Duration kStepMax = std::chrono::seconds(10);
 // A member that was healthy before has at most this long to be healthy again after it has applied a version.
 inline constexpr Duration kRecoveryMax = std::chrono::seconds(15);
-// Before the last try, so that restarts which have nothing to do with the version do not halt it.
-inline constexpr Duration kCalmBeforeLastTry = std::chrono::seconds(30);
 
 inline constexpr const char* kCrashed = "its agent or machine restarted after it had applied the version";
 

@@ -10,6 +10,8 @@ namespace hearsay::services::rollout {
 
 // More restarts during one trial are no coincidence.
 inline constexpr std::uint32_t kInterruptionsMax = 2;
+// Before the last try, so that ends which have nothing to do with the version do not halt it.
+inline constexpr Duration kCalmBeforeLastTry = std::chrono::seconds(30);
 
 // Makes every transition between phases. False: the event means nothing in the present one.
 bool apply_event(Report& report, Event event);

@@ -167,6 +167,7 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
   constexpr std::pair<std::uint64_t, const char*> kFound[] = {
       {1047152, "a machine without files got its turn while it was still booting"},
       {1053389, "the writer had seen the last members leave just before its write, and then restarted"},
+      {1070306, "a scale-in ended three members in their turns, one after another"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
 }
