@@ -107,9 +107,10 @@ void encode(ByteWriter& out, const RolloutHandOver& message) {
   out.u8(message.is_witness ? 1 : 0);
   write_departures(out, message.departures);
   out.u16(static_cast<std::uint16_t>(message.prefixes.size()));
-  for (const auto& [prefix, members] : message.prefixes) {
+  for (const auto& [prefix, members, failed_run] : message.prefixes) {
     out.u16(static_cast<std::uint16_t>(prefix.size()));
     out.raw(as_bytes(prefix));
+    out.u64(failed_run);
     write_ends(out, members);
   }
 }
@@ -124,7 +125,9 @@ Decoded<RolloutHandOver> decode_rollout_hand_over(ByteView body) {
   in.require(is_witness <= 1 && count <= RolloutHandOver::kPrefixesMax, DecodeError::malformed);
   std::size_t room = RolloutEnds::kMembersMax;  // for all prefixes together
   while (in.good() && message.prefixes.size() < count) {
-    message.prefixes.push_back({as_text(in.raw(in.u16())), read_ends(in, room)});
+    const std::string_view prefix = as_text(in.raw(in.u16()));
+    const std::uint64_t failed_run = in.u64();
+    message.prefixes.push_back({prefix, read_ends(in, room), failed_run});
     room -= message.prefixes.back().members.size();
   }
   return in.result(std::move(message));

@@ -59,12 +59,14 @@ struct RolloutEnds {
 
 // 75, on a stream: "I am about to end, so remember this for me." The sender (with its length u8 first),
 // `is_witness` u8, the departures as in message 72, count u16, and for each prefix its text (with its length u16
-// first) and its members as in message 74. The lists of the answer are empty.
+// first), `failed_run` u64, and its members as in message 74. The lists of the answer are empty.
 struct RolloutHandOver {
   static constexpr std::size_t kPrefixesMax = 256;
   struct Prefix {
     std::string_view prefix;
     std::vector<RolloutEnds::Member> members{};
+    // The sender's trial has failed in this run, after it had lost the permission to report that. 0: it has not.
+    std::uint64_t failed_run = 0;
   };
   std::string_view sender;
   bool is_witness = false;         // in the answer: the sender keeps running, so others can ask it

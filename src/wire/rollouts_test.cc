@@ -10,10 +10,11 @@ namespace {
 TEST(RolloutsWire, a_hand_over_is_read_as_written_and_refused_if_it_is_cut_or_has_unknown_flags) {
   const std::string longest_prefix = std::string(255, 'a') + "/";
   Bytes bytes =
-      encoded(RolloutHandOver{"n1", true, {{{"n2", 5}}}, {{longest_prefix, {{"n3", 7, 9, true, false}}}}});
+      encoded(RolloutHandOver{"n1", true, {{{"n2", 5}}}, {{longest_prefix, {{"n3", 7, 9, true, false}}, 4}}});
   const ByteView body = ByteView(bytes).subspan(3);
   const RolloutHandOver read = decode_rollout_hand_over(body).value();
   EXPECT_EQ(read.prefixes.at(0).prefix, longest_prefix);
+  EXPECT_EQ(read.prefixes.at(0).failed_run, 4U);
   EXPECT_EQ(encoded(read), bytes);
   for (std::size_t length = 0; length < body.size(); ++length)
     EXPECT_EQ(decode_rollout_hand_over(body.first(length)).error(), DecodeError::truncated) << length;

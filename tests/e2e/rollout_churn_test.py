@@ -192,6 +192,17 @@ def test_a_barred_member_whose_sync_is_killed_keeps_its_turn_until_it_is_skipped
     wait_until("the next member has the version", lambda: has(successor) == "2", 60)
 
 
+def test_a_barred_member_whose_sync_was_killed_halts_the_version_when_it_shuts_down(fleet, tmp_path):
+    deployer, invite, barred = bar_a_member_in_its_turn(fleet, tmp_path)
+    barred.sync.kill()
+    fleet.sync(successor := invite("web"))
+    wait_until("it is blocked", lambda: "has not confirmed" in rollout(deployer)["line"], 60)
+    barred.end(signal.SIGTERM)
+    wait_until("it is halted", lambda: rollout(deployer)["state"] == "halted", 60)
+    assert "its sync failed or was killed" in rollout(deployer)["line"]
+    assert has(successor) == "1"
+
+
 @pytest.mark.parametrize("restarts", ["nothing", "its agent", "its machine"])
 def test_a_member_that_was_barred_in_its_turn_tells_the_restarted_others_how_that_ended(fleet, tmp_path, restarts):
     deployer, invite, barred = bar_a_member_in_its_turn(fleet, tmp_path)

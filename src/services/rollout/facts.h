@@ -44,6 +44,7 @@ struct Participant {
   Duration phase_age{};
   Duration reporting_for{};       // without a gap
   std::string wiped_in{};         // a trial that it had begun, and knows nothing of any more
+  std::string failed_in{};        // a trial that has failed after it had lost the permission to report that
   bool is_reporting = false;      // that report is still published
   bool has_left = false;          // it has left the cluster, or is forgotten
   bool is_leaving = false;        // it has begun to

@@ -68,4 +68,8 @@ bool OwnEnds::may_have_failed(Time now, const std::string& prefix) const {
          (last.result == Result::going_back && now - last.last_step_at >= kStepMax);
 }
 
+std::uint64_t OwnEnds::failed_run(Time now, const std::string& prefix) const {
+  return may_have_failed(now, prefix) ? runs_.at(prefix).run : 0;
+}
+
 }  // namespace hearsay::services::rollout

@@ -21,6 +21,8 @@ class OwnEnds {
   std::map<std::string, OrderlyEnd> all(Time now) const;
   // Its sync has failed, or has fallen silent before it could go back.
   bool may_have_failed(Time now, const std::string& prefix) const;
+  // The run of which that holds. 0: none.
+  std::uint64_t failed_run(Time now, const std::string& prefix) const;
 
  private:
   enum class Result : std::uint8_t { going_back, orderly, failed };

@@ -54,6 +54,7 @@ TEST_F(EndOfBarredMember, is_told_once_its_sync_has_run_for_long_enough_to_go_ba
   EXPECT_FALSE(is_told_after(in_phase(Phase::soaking)));
   now += 2s;
   EXPECT_FALSE(ends.may_have_failed(now, "web/"));
+  EXPECT_EQ(ends.failed_run(now, "web/"), 0u);
   EXPECT_TRUE(is_told_after(in_phase(Phase::soaking)));
 }
 
@@ -62,7 +63,7 @@ TEST_F(EndOfBarredMember, is_not_told_if_its_sync_was_killed) {
   now += 11s;
   EXPECT_TRUE(ends.may_have_failed(now, "web/"));
   EXPECT_FALSE(is_told_after(in_phase(Phase::soaking), "second"));
-  EXPECT_TRUE(ends.may_have_failed(now, "web/"));
+  EXPECT_EQ(ends.failed_run(now, "web/"), 7u);
 }
 
 }  // namespace hearsay::services::rollout::test

@@ -28,6 +28,16 @@ std::vector<wire::RolloutHandOver::Prefix> latest_ends(const EndsByPrefix& ends,
   return prefixes;
 }
 
+void add_failed_run(std::vector<wire::RolloutHandOver::Prefix>& prefixes, std::string_view prefix,
+                    std::uint64_t run) {
+  const auto found = std::ranges::find(prefixes, prefix, &wire::RolloutHandOver::Prefix::prefix);
+  if (found != prefixes.end()) {
+    found->failed_run = run;
+  } else if (prefixes.size() < wire::RolloutHandOver::kPrefixesMax) {
+    prefixes.push_back({.prefix = prefix, .failed_run = run});
+  }
+}
+
 // Serf agents know nothing of rollouts.
 bool is_last_running(const Context& context, const Departures& departures) {
   const table::MemberTable& members = context.members;
@@ -144,8 +154,12 @@ EndsByPrefix Rollouts::ends_to_hand_over(const Context& context) {
 void Rollouts::continue_hand_over(Context& context) {
   const EndsByPrefix ends = ends_to_hand_over(context);
   const std::string& self = context.config.name;
-  const wire::RolloutHandOver message{
+  wire::RolloutHandOver message{
       .sender = self, .departures = departures_.latest(context.now.steady), .prefixes = latest_ends(ends, self)};
+  for (const auto& [prefix, session] : sessions_) {
+    if (const std::uint64_t run = own_ends_.failed_run(context.now.steady, prefix); run != 0)
+      add_failed_run(message.prefixes, prefix, run);
+  }
   const Facts without_reports{ends.empty() ? "" : ends.begin()->first};
   const auto is_witness = [&](MemberId id) {
     const auto is_witness_for = [&](const auto& entry) {
@@ -202,6 +216,8 @@ void Rollouts::take_over_ends(const Context& context, const std::string& sender,
   if (fault_of(StepRollout{prefix, "1"})) return;
   const Permission permission = permission_of(context, sender, prefix);
   const auto tracker = trackers_.find(report_key(prefix));
+  // This node may not have heard yet that it is barred.
+  if (ends.failed_run != 0 && tracker != trackers_.end()) tracker->second.on_failed_run(sender, ends.failed_run);
   // It may have been barred during its trial. Its reports no longer count, so nothing else tells its end from a
   // crash.
   if (permission == Permission::barred && tracker != trackers_.end() &&

@@ -402,6 +402,15 @@ void Tracker::on_ends(const Context& context, const std::vector<wire::RolloutEnd
   if (!ends.empty()) note_change(context);
 }
 
+// A member that holds a turn could also halt the version by falling silent, so its word gives it no new power.
+void Tracker::on_failed_run(const std::string& name, std::uint64_t run) {
+  const auto found = facts_.members.find(name);
+  if (found == facts_.members.end()) return;
+  const Report& report = found->second.report;
+  if (report.started == run && has_begun(report.phase) && report.phase != Phase::passed)
+    found->second.failed_in = report.trial;
+}
+
 void Tracker::update_with_own_view(const Context& context, EndsByName& ends) {
   refresh(context);
   for (const auto& [name, member] : facts_.members) {

@@ -34,6 +34,8 @@ class Tracker {
   // The answer refers to the key and the names in the request.
   wire::RolloutEnds answer_ends(const Context& context, const wire::RolloutEnds& request);
   void on_ends(const Context& context, const std::vector<wire::RolloutEnds::Member>& ends);
+  // See wire::RolloutHandOver::Prefix::failed_run.
+  void on_failed_run(const std::string& name, std::uint64_t run);
   // Adds the ends that this node has seen, and removes those that it doubts.
   void update_with_own_view(const Context& context, EndsByName& ends);
   // This node ends, and has nobody to hand over to. Puts what only it knows into the records.
