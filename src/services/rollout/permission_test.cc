@@ -59,6 +59,29 @@ TEST_F(RolloutPermission, a_barred_member_that_is_known_only_by_name_does_not_co
   EXPECT_EQ(facts.former, std::set<std::string>{"m11"});
 }
 
+TEST_F(RolloutPermission, the_farewell_of_a_barred_member_frees_its_turn_only_with_its_word_on_the_trial) {
+  Roster roster(former);
+  facts.present = {"new", "2"};
+  facts.good = {"old", "1"};
+  submit(alive("m10", 1, 10));
+  const Report soaking{.prefix = "web/",
+                       .trial = facts.present.trial(),
+                       .phase = Phase::soaking,
+                       .format = kReportFormat,
+                       .started = 7};
+  roster.on_report(with_keys(), facts, "m10", soaking);
+  bar(10);
+  roster.on_report(with_keys(), facts, "m10", std::nullopt);
+  table::Claim farewell{table::ExcuseClaim{"m10", Incarnation{1}}, {}};
+  farewell.evidence.source = Evidence::Source::restarts;
+  table->apply(now(), farewell);
+  roster.refresh(with_keys(), facts);
+  EXPECT_TRUE(facts.member("m10").lacks_result);
+  EXPECT_EQ(facts.member("m10").presence, Presence::unsure);
+  roster.on_told_end(with_keys(), facts, "m10", {.run = 7, .is_announced = true});
+  EXPECT_EQ(facts.member("m10").presence, Presence::departed);
+}
+
 TEST_F(RolloutPermission, a_barred_member_cannot_make_up_participants) {
   submit(alive("m10", 1, 10));
   bar(10);
