@@ -121,7 +121,10 @@ void RolloutPromises::on_barred(Place place) {
   MachineLog& machine = machines_[place];
   if (histories_[machine.version].staged.exposed.contains(place) || machine.turn == MachineLog::Turn::resumed)
     machine.turn = MachineLog::Turn::interrupted;
-  on_shutdown(place);
+  // The refused step has told its agent if the version has already failed.
+  const bool has_failed = !machine.version.empty() &&
+                          versions_.at(machine.version).flaw_at(place) == RolledVersion::Flaw::does_not_start;
+  if (!has_failed) on_shutdown(place);
   machine.up_since = Duration::max();
 }
 
