@@ -221,14 +221,16 @@ class Judge {
   // One more would halt the version. That is a sign of its fault only if machines stay up without it, so a scale-in
   // gets the time to end, or to show itself on other members.
   bool awaits_calm() const {
+    return has_shutdown_in_trial_within(kCalmBeforeLastTry) &&
+           run_.plan.value().interrupted.size() == shutdowns_allowed(facts_, queue_);
+  }
+
+  bool has_shutdown_in_trial_within(Duration time) const {
     if (is_late_ || run_.orders.is_at_once) return false;
-    const std::set<std::string>& interrupted = run_.plan.value().interrupted;
-    const auto has_just_ended = [this](const std::string& name) {
+    return std::ranges::any_of(run_.plan.value().interrupted, [&](const std::string& name) {
       const Participant& member = facts_.member(name);
-      return member.is_known() && (member.is_up() ? member.reporting_for : member.absent_for) < kCalmBeforeLastTry;
-    };
-    return std::ranges::any_of(interrupted, has_just_ended) &&
-           interrupted.size() == shutdowns_allowed(facts_, queue_);
+      return member.is_known() && (member.is_up() ? member.reporting_for : member.absent_for) < time;
+    });
   }
 
   // An autoscaler ends unhealthy machines in order, and may do so before their time to recover is over. A scale-in
@@ -547,7 +549,8 @@ class Judge {
     const std::string reason = away.empty() ? some_of(waiting, " has not begun yet", " have not begun yet")
                                             : some_of(away, " does not report", " do not report");
     const bool is_overdue = std::min(quiet_for, facts_.records_age) >= kSilenceMax && verdict_.due == Due::nothing;
-    if (!is_overdue) return say(State::running, reason);
+    const bool may_have_paused = away.empty() && has_shutdown_in_trial_within(kCalmBeforeLastTry + kSilenceMax);
+    if (!is_overdue || may_have_paused) return say(State::running, reason);
     // Those that knew may all be gone, and a skip would then end a halt that the operator has never seen.
     std::erase_if(away, [this](const std::string& name) { return facts_.member(name).is_known(); });
     const std::string risk =

@@ -26,6 +26,12 @@ TEST_F(RolloutWithShutdowns, the_turn_in_which_a_shutdown_would_halt_the_version
   EXPECT_EQ(allowed(), "");
   EXPECT_EQ(verdict().rollout.state, Rollout::State::running);
   EXPECT_TRUE(verdict().rollout.reason.ends_with("it pauses for up to 30s in case that is a scale-in"));
+  facts.version_age = facts.records_age = facts.members.at("c").phase_age = 1min;
+  set("b", Presence::departed, 31s);
+  set("a", Presence::departed, 45s);
+  EXPECT_EQ(allowed(), "c");
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::running) << "the pause is not the silence of c";
+  set("b", Presence::departed, kAbsentWait);
   set("f", Presence::departed);
   facts.present.plan = revise_plan(facts);
   EXPECT_EQ(allowed(), "c") << "one that never had the version has ended, too";
