@@ -8,6 +8,7 @@ namespace {
 constexpr std::uint8_t kEndHasLeft = 1;
 constexpr std::uint8_t kEndIsAnnounced = 2;
 constexpr std::uint8_t kEndHasRunBefore = 4;
+constexpr std::uint8_t kEndWasTrying = 8;
 
 void write_departures(ByteWriter& out, const RolloutDepartures& departures) {
   out.u16(static_cast<std::uint16_t>(departures.members.size()));
@@ -32,7 +33,7 @@ void write_ends(ByteWriter& out, const std::vector<RolloutEnds::Member>& members
     out.u64(member.run);
     out.u32(member.seconds_ago);
     out.u8((member.has_left ? kEndHasLeft : 0) | (member.is_announced ? kEndIsAnnounced : 0) |
-           (member.run_before != 0 ? kEndHasRunBefore : 0));
+           (member.run_before != 0 ? kEndHasRunBefore : 0) | (member.was_trying ? kEndWasTrying : 0));
     if (member.run_before != 0) out.u64(member.run_before);
   }
 }
@@ -45,9 +46,10 @@ std::vector<RolloutEnds::Member> read_ends(CheckedReader& in, std::size_t count_
     RolloutEnds::Member member{in.name(), in.u64(), in.u32()};
     const std::uint8_t flags = in.u8();
     // An unknown flag might limit what the others say, and an end lets a version go on to the next member.
-    in.require(flags <= (kEndHasLeft | kEndIsAnnounced | kEndHasRunBefore), DecodeError::malformed);
+    in.require(flags <= (kEndHasLeft | kEndIsAnnounced | kEndHasRunBefore | kEndWasTrying), DecodeError::malformed);
     member.has_left = (flags & kEndHasLeft) != 0;
     member.is_announced = (flags & kEndIsAnnounced) != 0;
+    member.was_trying = (flags & kEndWasTrying) != 0;
     if ((flags & kEndHasRunBefore) != 0) {
       member.run_before = in.u64();
       in.require(member.run_before != 0, DecodeError::malformed);

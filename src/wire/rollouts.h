@@ -41,7 +41,7 @@ struct RolloutCensus {
 
 // 74, on a stream: "which of these participants have ended in order?" The answer has only those. The key (with its
 // length u8 first), count u16, and for each member its name (likewise), run u64, seconds u32, and flags u8: 1 for
-// `has_left`, 2 for `is_announced`, 4 if `run_before` follows as u64.
+// `has_left`, 2 for `is_announced`, 4 if `run_before` follows as u64, 8 for `was_trying`.
 struct RolloutEnds {
   static constexpr std::size_t kMembersMax = 20'000;
   // A request has only the names.
@@ -52,6 +52,7 @@ struct RolloutEnds {
     bool has_left = false;         // false: it has shut down, or lost its permission
     bool is_announced = false;     // by the member itself
     std::uint64_t run_before = 0;  // the previous run, if the member says that it has ended in order, too
+    bool was_trying = false;       // it says that it had begun to apply the version
   };
   std::string_view key;  // as in RolloutCensus
   std::vector<Member> members{};

@@ -23,11 +23,13 @@ TEST(RolloutsWire, a_hand_over_is_read_as_written_and_refused_if_it_is_cut_or_ha
 }
 
 TEST(RolloutsWire, an_end_may_name_the_run_before) {
-  const Bytes bytes = encoded(RolloutEnds{"key", {{"n2", 7, 9, false, true, 6}, {"n3", 8}}});
+  const Bytes bytes = encoded(RolloutEnds{"key", {{"n2", 7, 9, false, true, 6, true}, {"n3", 8}}});
   const RolloutEnds read = decode_rollout_ends(ByteView(bytes).subspan(3)).value();
   EXPECT_EQ(read.members.at(0).run_before, 6U);
   EXPECT_EQ(read.members.at(1).run_before, 0U);
   EXPECT_EQ(read.members.at(1).run, 8U);
+  EXPECT_TRUE(read.members.at(0).was_trying);
+  EXPECT_FALSE(read.members.at(1).was_trying);
 }
 
 }  // namespace

@@ -34,6 +34,8 @@ struct OrderlyEnd {
   bool is_announced = false;
   // The member says that this run, its previous one, has ended in order, too. 0: nothing is known of that.
   std::uint64_t run_before = 0;
+  // It says that it had begun to apply the version. It may have ended before its report of that was sent.
+  bool was_trying = false;
 };
 
 struct Participant {
@@ -42,14 +44,15 @@ struct Participant {
   std::string zone{};
   Report report{};  // its last one
   Duration phase_age{};
-  Duration reporting_for{};       // without a gap
-  std::string wiped_in{};         // a trial that it had begun, and knows nothing of any more
-  std::string failed_in{};        // a trial that has failed after it had lost the permission to report that
-  bool is_reporting = false;      // that report is still published
-  bool has_left = false;          // it has left the cluster, or is forgotten
-  bool is_leaving = false;        // it has begun to
-  bool is_replaced = false;       // it is down or suspect, and a new member has come since
-  bool is_barred = false;         // its role does not allow it to take part
+  Duration reporting_for{};        // without a gap
+  std::string wiped_in{};          // a trial that it had begun, and knows nothing of any more
+  std::string failed_in{};         // a trial that has failed after it had lost the permission to report that
+  bool is_reporting = false;       // that report is still published
+  bool has_left = false;           // it has left the cluster, or is forgotten
+  bool is_leaving = false;         // it has begun to
+  bool has_said_farewell = false;  // it has left or shut down in order, and is not back
+  bool is_replaced = false;        // it is down or suspect, and a new member has come since
+  bool is_barred = false;          // its role does not allow it to take part
   bool lacks_result = false;      // it has said farewell during its trial, but nothing says how the trial has ended
   bool is_in_unmet_zone = false;  // its zone counts as cut off, and has not been heard since this node joined
   bool is_younger_than_version = false;  // by wall clocks, its last report is of a run that began after the write

@@ -37,6 +37,25 @@ TEST_F(RolloutWithShutdowns, the_turn_in_which_a_shutdown_would_halt_the_version
   EXPECT_EQ(allowed(), "c") << "one that never had the version has ended, too";
 }
 
+TEST_F(RolloutWithShutdowns, a_shutdown_counts_if_only_the_hand_over_says_that_the_trial_had_begun) {
+  for (const char* name : {"a", "b"}) {
+    set(name, Phase::announced);
+    set(name, Presence::departed, kAbsentWait);
+    facts.members.at(name).end = OrderlyEnd{.is_announced = true, .was_trying = name[0] == 'b'};
+  }
+  EXPECT_EQ(revise_plan(facts).interrupted, std::set<std::string>{"b"});
+}
+
+TEST_F(RolloutWithShutdowns, a_barred_member_counts_only_if_it_also_shuts_down_in_its_trial) {
+  for (const char* name : {"a", "b"}) {
+    set(name, Phase::soaking);
+    set(name, Presence::departed, kAbsentWait);
+    facts.members.at(name).is_barred = true;
+  }
+  facts.members.at("b").has_said_farewell = true;
+  EXPECT_EQ(revise_plan(facts).interrupted, std::set<std::string>{"b"});
+}
+
 TEST_F(RolloutWithShutdowns, a_scale_in_that_takes_the_member_that_has_passed_is_not_blamed_on_the_version) {
   set("abc", Presence::departed, 20s);
   for (const char* name : {"b", "c"}) facts.members.at(name).report.interruptions = 1;

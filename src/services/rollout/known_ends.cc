@@ -37,6 +37,7 @@ void KnownEnds::remember(const std::string& prefix, const std::string& name, con
   entry.end.has_left = entry.end.has_left || end.has_left;
   entry.end.is_announced = entry.end.is_announced || end.is_announced;
   entry.end.run_before = std::max(entry.end.run_before, end.run_before);
+  entry.end.was_trying = entry.end.was_trying || end.was_trying;
   entry.needed_at = now.wall;
 }
 

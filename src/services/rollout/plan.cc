@@ -115,9 +115,10 @@ class Revision {
     if (member.presence == Presence::departed) {
       const bool is_unfinished = has_begun(phase) && phase != Phase::passed;
       if (is_unfinished && member.absent_for < kAbsentWait) return false;
-      // A member reports that it applies the version before it does so, and an announcement harms no machine.
-      const bool was_trying = is_unfinished && is_trying(phase) && !member.is_barred;
-      if (was_trying || was_interrupted) note_interruption(name);
+      // An announcement harms no machine, and a member that is only barred keeps running.
+      const bool was_trying = is_unfinished && (is_trying(phase) || (member.end && member.end->was_trying));
+      if ((was_trying && (!member.is_barred || member.has_said_farewell)) || was_interrupted)
+        note_interruption(name);
       if (member.report.passed == plan_.version) ++plan_.ended_after_passing;
       plan_.gone.insert(name);
       return true;

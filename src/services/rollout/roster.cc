@@ -194,6 +194,7 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   const auto told_end = former_->ends().find(facts.prefix, name, context.now);
   const bool has_gone = told_end && seen.end.on_told(context, id, member, *told_end);
   seen.end.on_sighting(context, id, member, is_there && !has_gone);
+  member.has_said_farewell = seen.end.has_said_farewell();
   const Time absent_since = std::min(seen.absent_since, now);
   Presence presence = presence_of(members, sighting, member, seen, now - absent_since);
   if (presence == Presence::down && has_reported_behind_cut(context, id, seen.changed_at))
@@ -343,10 +344,12 @@ std::optional<OrderlyEnd> Roster::find_end(const Context& context, const Facts& 
   const bool may_still_try = member.is_barred && member.absent_for < kAbsentWait && !witness.has_said_farewell() &&
                              !witness.has_vouched_for_end();
   if (member.presence != Presence::departed || has_failed || may_still_try) return std::nullopt;
+  const auto told = former_->ends().find(facts.prefix, name, context.now);
   return OrderlyEnd{.run = report.started,
                     .ago = member.absent_for,
                     .has_left = !id.valid() || table::is_leaving_or_left(context.members.row(id)),
-                    .is_announced = report.has_ended || witness.has_announced_farewell()};
+                    .is_announced = report.has_ended || witness.has_announced_farewell(),
+                    .was_trying = told && told->run == report.started && told->was_trying};
 }
 
 // The plan does not say when they ended, so they get the whole time to go back.

@@ -141,10 +141,12 @@ EndsByPrefix Rollouts::ends_to_hand_over(const Context& context) {
   for (const auto& [prefix, session] : sessions_) {
     if (own_ends_.may_have_failed(context.now.steady, prefix)) continue;
     if (!session.can_vouch_for_end(trackers_.at(report_key(prefix)).facts())) continue;
-    ends[prefix][context.config.name] = {.run = session.report().started,
-                                         .has_left = life_ == Life::leaving,
-                                         .is_announced = true,
-                                         .run_before = session.orderly_run_before()};
+    ends[prefix][context.config.name] = {
+        .run = session.report().started,
+        .has_left = life_ == Life::leaving,
+        .is_announced = true,
+        .run_before = session.orderly_run_before(),
+        .was_trying = is_trying(session.report().phase) || session.report().interruptions > 0};
   }
   std::erase_if(ends, [](const auto& entry) { return entry.second.empty(); });
   return ends;

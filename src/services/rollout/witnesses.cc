@@ -48,7 +48,8 @@ void send_answer(Context& context, StreamId stream, ByteView message) {
 
 wire::RolloutEnds::Member to_wire(std::string_view name, const OrderlyEnd& end) {
   const auto seconds = std::clamp<std::int64_t>(end.ago / std::chrono::seconds(1), 0, UINT32_MAX);
-  return {name, end.run, static_cast<std::uint32_t>(seconds), end.has_left, end.is_announced, end.run_before};
+  return {name,           end.run,       static_cast<std::uint32_t>(seconds), end.has_left, end.is_announced,
+          end.run_before, end.was_trying};
 }
 
 std::vector<wire::RolloutEnds::Member> only_end_of(std::string_view name,
@@ -59,7 +60,8 @@ std::vector<wire::RolloutEnds::Member> only_end_of(std::string_view name,
 }
 
 OrderlyEnd from_wire(const wire::RolloutEnds::Member& told) {
-  return {told.run, std::chrono::seconds(told.seconds_ago), told.has_left, told.is_announced, told.run_before};
+  return {told.run,       std::chrono::seconds(told.seconds_ago), told.has_left, told.is_announced, told.run_before,
+          told.was_trying};
 }
 
 }  // namespace hearsay::services::rollout
