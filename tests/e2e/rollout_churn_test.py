@@ -199,7 +199,7 @@ def test_a_barred_member_whose_sync_was_killed_halts_the_version_when_it_shuts_d
     wait_until("it is blocked", lambda: "has not confirmed" in rollout(deployer)["line"], 60)
     barred.end(signal.SIGTERM)
     wait_until("it is halted", lambda: rollout(deployer)["state"] == "halted", 60)
-    assert "its sync failed or was killed" in rollout(deployer)["line"]
+    assert "its trial failed or its sync was killed" in rollout(deployer)["line"]
     assert has(successor) == "1"
 
 

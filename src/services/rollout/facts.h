@@ -115,9 +115,10 @@ struct Facts {
   std::string blocked_reason{};
   bool lacks_room = false;  // for all keys
   std::map<std::string, Participant> members{};
-  bool is_in_minority = false;  // this node has lately lost more members than it still sees
-  bool is_cut_off = false;      // it has lost all of them
-  bool is_alone = false;        // no other member is up
+  bool is_in_minority = false;    // this node has lately lost more members than it still sees
+  bool is_cut_off = false;        // it has lost all of them
+  bool lacks_own_result = false;  // it was barred in its trial, and its sync has not gone back in order
+  bool is_alone = false;          // no other member is up
   // False: since its start, it misses so many members that it cannot know who takes part.
   bool knows_fleet = true;
   bool misses_members = false;        // by its own count, and not only by that of a member that it has joined

@@ -167,7 +167,8 @@ class Judge {
       if (report.halted_trial == trial_ && !is_skipped(name))
         return failure_of(name, name + ": " + report.halted_failure);
       if (member.failed_in == trial_ && !is_skipped(name) && (!is_late_ || report.is_late))
-        return failure_of(name, name + " lost its permission in its turn, and then its sync failed or was killed");
+        return failure_of(
+            name, name + " lost its permission in its turn, and then its trial failed or its sync was killed");
       if (member.wiped_in == trial_ && !is_skipped(name) && (!is_late_ || member.was_wiped_in_late_turn))
         return failure_of(
             name,
@@ -508,7 +509,7 @@ class Judge {
         return block(Cause::member_silent,
                      name +
                          " has lost its permission, and has not confirmed that it went back without a failure; see "
-                         "the log of its sync, which may also have been killed or still be busy");
+                         "its services, and the log of its sync, which may also have been killed or still be busy");
       const Phase phase = member.phase_in(trial_);
       const bool is_going_back = member.is_barred ? member.has_departed() || member.presence == Presence::unsure
                                                   : member.presence == Presence::departed && has_begun(phase);

@@ -18,12 +18,12 @@ bool has_left_trial_by_itself(const Report& saved) {
 
 }  // namespace
 
-void OwnEnds::on_barred(Time now, const Report& report, const std::string& process) {
+void OwnEnds::on_barred(Time now, const Report& report, const std::string& process, bool is_healthy_in_soak) {
   const bool is_unfinished = report.phase == Phase::applying || report.phase == Phase::soaking;
   const Result result = report.phase == Phase::failed ? Result::failed
                         : is_unfinished               ? Result::going_back
                                                       : Result::orderly;
-  runs_[report.prefix] = {report.started, result, now, now, process};
+  runs_[report.prefix] = {report.started, result, now, now, process, is_healthy_in_soak};
 }
 
 OwnEnds::Result OwnEnds::result_after(Time now, const LastRun& last, const StepRollout& step) {
@@ -33,7 +33,8 @@ OwnEnds::Result OwnEnds::result_after(Time now, const LastRun& last, const StepR
   if (has_left_trial_by_itself(saved) || step.has_gone_back.value_or(false)) return Result::orderly;
   if (!step.is_heartbeat && step.process != last.process) return Result::failed;
   const bool has_had_time = now > later(last.refused_since, kStepMax);
-  return step.is_stopping || has_had_time ? Result::orderly : Result::going_back;
+  if (step.is_stopping || has_had_time) return Result::orderly;
+  return last.was_healthy_in_soak && !step.unhealthy.empty() ? Result::failed : Result::going_back;
 }
 
 void OwnEnds::on_refused_step(Time now, const StepRollout& step) {
@@ -58,6 +59,11 @@ std::map<std::string, OrderlyEnd> OwnEnds::all(Time now) const {
       ends[prefix] = {.run = last.run, .ago = now - last.known_since, .is_announced = true};
   }
   return ends;
+}
+
+bool OwnEnds::lacks_orderly_end(const std::string& prefix) const {
+  const auto found = runs_.find(prefix);
+  return found != runs_.end() && found->second.result != Result::orderly;
 }
 
 bool OwnEnds::may_have_failed(Time now, const std::string& prefix) const {

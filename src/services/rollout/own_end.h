@@ -14,11 +14,13 @@ namespace hearsay::services::rollout {
 class OwnEnds {
  public:
   // The member has lost the permission while its sync was running, as this process and with this report.
-  void on_barred(Time now, const Report& report, const std::string& process);
+  void on_barred(Time now, const Report& report, const std::string& process, bool is_healthy_in_soak);
   void on_refused_step(Time now, const StepRollout& step);
   void on_accepted_step(const std::string& prefix) { runs_.erase(prefix); }
   // The orderly ends, by prefix.
   std::map<std::string, OrderlyEnd> all(Time now) const;
+  // Its sync is still going back, or has failed.
+  bool lacks_orderly_end(const std::string& prefix) const;
   // Its sync has failed, or has fallen silent before it could go back.
   bool may_have_failed(Time now, const std::string& prefix) const;
   // The run of which that holds. 0: none.
@@ -32,6 +34,7 @@ class OwnEnds {
     Time known_since{};
     Time last_step_at{};
     std::string process{};
+    bool was_healthy_in_soak = false;
     // A sync goes back kStepMax later. Heartbeats do not count, because its trial's commands are still running.
     Time refused_since = kNever;
   };

@@ -202,7 +202,8 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   const bool seems_silent = presence == Presence::down || presence == Presence::removed;
   if (seems_silent && member.is_reporting && seen.end.is_table_behind(members.row(id), now))
     presence = Presence::unsure;
-  member.lacks_result = presence == Presence::departed && !members.is_self(id) &&
+  const bool knows_own_result = members.is_self(id) && !(member.is_barred && facts.lacks_own_result);
+  member.lacks_result = presence == Presence::departed && !knows_own_result &&
                         lacks_result_of_trial(facts, member, seen.end, now - absent_since);
   // Meanwhile this node asks the others (missed_ends.h).
   if (member.lacks_result) presence = presence_without_result(member, now - absent_since);

@@ -113,6 +113,7 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
                   {Errc::too_large,
                    "the cluster has rollouts for " + std::to_string(kRolloutsMax) + " prefixes already", ""});
   own_ends_.on_accepted_step(step.prefix);
+  share_own_result(context, step.prefix);
   const std::string& self = context.config.name;
   const auto [place, is_new] = sessions_.try_emplace(step.prefix, self, step);
   Session& session = place->second;
@@ -129,6 +130,7 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
 
 void Rollouts::on_command(Context& context, CommandId id, const NoteRefusedStep& refused) {
   own_ends_.on_refused_step(context.now.steady, refused.step);
+  share_own_result(context, refused.step.prefix);
   done<NoteRefusedStep>(context, id, {});
 }
 
@@ -216,10 +218,16 @@ void Rollouts::end_barred_sessions(Context& context) {
   for (auto& [prefix, session] : sessions_) {
     const bool is_allowed = own != nullptr && trust::allows(own->role, {trust::Resource::rollout, prefix});
     if (is_allowed || session.report().is_stopped) continue;
-    own_ends_.on_barred(context.now.steady, session.report(), session.process());
+    own_ends_.on_barred(context.now.steady, session.report(), session.process(), session.is_healthy_in_soak());
+    share_own_result(context, prefix);
     session.on_barred();
     publish(context, session);
   }
+}
+
+void Rollouts::share_own_result(const Context& context, const std::string& prefix) {
+  if (const auto found = trackers_.find(report_key(prefix)); found != trackers_.end())
+    found->second.set_lacks_own_result(context, own_ends_.lacks_orderly_end(prefix));
 }
 
 // A forbidden report stays among the published values, so it counts once the role allows it.

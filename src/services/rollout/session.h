@@ -39,6 +39,7 @@ class Session {
   void extend(Time now) { deadline_ = std::max(deadline_, later(now, kStepMax)); }
   const Report& report() const { return report_; }
   const std::string& process() const { return process_; }
+  bool is_healthy_in_soak() const { return report_.phase == Phase::soaking && healthy_since_ != kNever; }
   const std::string& holder() const { return holder_; }
 
  private:

@@ -402,6 +402,11 @@ void Tracker::on_ends(const Context& context, const std::vector<wire::RolloutEnd
   if (!ends.empty()) note_change(context);
 }
 
+// A barred member may still write the records, and would otherwise drop itself from the plan.
+void Tracker::set_lacks_own_result(const Context& context, bool lacks_it) {
+  if (std::exchange(facts_.lacks_own_result, lacks_it) != lacks_it) note_change(context);
+}
+
 // A member that holds a turn could also halt the version by falling silent, so its word gives it no new power.
 void Tracker::on_failed_run(const std::string& name, std::uint64_t run) {
   const auto found = facts_.members.find(name);

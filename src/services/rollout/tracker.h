@@ -34,6 +34,7 @@ class Tracker {
   // The answer refers to the key and the names in the request.
   wire::RolloutEnds answer_ends(const Context& context, const wire::RolloutEnds& request);
   void on_ends(const Context& context, const std::vector<wire::RolloutEnds::Member>& ends);
+  void set_lacks_own_result(const Context& context, bool lacks_it);
   // See wire::RolloutHandOver::Prefix::failed_run.
   void on_failed_run(const std::string& name, std::uint64_t run);
   // Adds the ends that this node has seen, and removes those that it doubts.
