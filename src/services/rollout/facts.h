@@ -150,6 +150,8 @@ struct Facts {
   // See unheard_peers.h. Both say when each member was last up.
   std::map<std::string, WallTime> unheard_peers{};
   std::map<std::string, WallTime> dropped_peers{};
+  // Members that the plan excludes, of which this node has neither a report nor an end.
+  std::set<std::string> unheard_excluded{};
   std::map<std::string, Bystander> bystanders{};  // those that the plan names, or should name
   Participant unknown{};  // what member() returns for any other name; the core has no static objects
 

@@ -61,9 +61,22 @@ std::vector<std::string> steady_excluded_members(const Facts& facts) {
   for (const auto& [name, started] : facts.present.plan.value().excluded) {
     const Participant& member = facts.member(name);
     const bool has_stayed = member.is_known() && member.report.started <= started && is_counted(member, {});
-    if ((has_stayed || facts.former.contains(name)) && !facts.is_skipped(name)) names.push_back(name);
+    const bool is_missed = facts.former.contains(name) || facts.unheard_excluded.contains(name);
+    if ((has_stayed || is_missed) && !facts.is_skipped(name)) names.push_back(name);
   }
   return names;
+}
+
+// The plan may then come from the disk of an agent without a sync, and be as old as that agent's last run.
+bool have_all_bystanders_been_away(const Facts& facts) {
+  const auto is_in = [&](Bystander::State state) {
+    return [&facts, state](const auto& entry) {
+      return entry.second.state == state && facts.present.plan.value().bystanders.contains(entry.first);
+    };
+  };
+  return std::ranges::none_of(facts.bystanders, is_in(Bystander::State::steady)) &&
+         (std::ranges::any_of(facts.bystanders, is_in(Bystander::State::restarted)) ||
+          std::ranges::any_of(facts.bystanders, is_in(Bystander::State::awaited)));
 }
 
 // Those that have restarted cannot vouch for the time in which they were down themselves.
@@ -94,11 +107,17 @@ void find_steady_members(Queue& queue, const Facts& facts) {
     return member.is_up() && (is_back_from_shutdown || has_returned(facts, name));
   };
   const bool is_any_back = std::ranges::any_of(queue.counted, is_back);
-  const auto is_steady = [&](const std::string& name) {
-    // Those that ran while others were shut down may never have heard of it, so it cannot vouch for that time.
-    const bool is_newcomer = plan.added.contains(name) || !listed.contains(name);
-    return !is_back(name) && !(is_any_back && is_newcomer && facts.member(name).is_up());
+  // Those that ran while others were shut down may never have heard of it, so it cannot vouch for that time.
+  const auto is_newcomer = [&](const std::string& name) {
+    return (plan.added.contains(name) || !listed.contains(name)) && facts.member(name).is_up();
   };
+  const auto is_steady = [&](const std::string& name) {
+    return !is_back(name) && !(is_any_back && is_newcomer(name));
+  };
+  if (std::ranges::all_of(queue.counted, is_newcomer) && have_all_bystanders_been_away(facts)) {
+    queue.steady = steady_excluded_members(facts);
+    if (!queue.steady.empty()) return;
+  }
   std::ranges::copy_if(queue.counted, std::back_inserter(queue.steady), is_steady);
   if (is_any_back && queue.steady.empty()) queue.steady = steady_excluded_members(facts);
   queue.were_all_away = is_any_back && queue.steady.empty();

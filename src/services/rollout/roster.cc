@@ -126,6 +126,17 @@ std::set<std::string> expected_members(const Context& context, const Facts& fact
   return names;
 }
 
+std::set<std::string> unheard_excluded_members(const Context& context, const Facts& facts,
+                                               const FormerParticipants& former) {
+  std::set<std::string> names;
+  if (!facts.present.plan || facts.is_present_good()) return names;
+  for (const auto& [name, started] : facts.present.plan->excluded) {
+    if (facts.member(name).is_known() || former.has_ended(facts.prefix, name)) continue;
+    if (!has_left_or_shut_down(context.members, context.members.find(name))) names.insert(name);
+  }
+  return names;
+}
+
 }  // namespace
 
 void Roster::on_report(const Context& context, Facts& facts, const std::string& name,
@@ -393,6 +404,7 @@ void Roster::refresh(const Context& context, Facts& facts) {
     return !member.is_reporting && !is_recent && !expected.contains(entry.first);
   });
   std::erase_if(seen_, [&](const auto& entry) { return !facts.members.contains(entry.first); });
+  facts.unheard_excluded = unheard_excluded_members(context, facts, *former_);
   find_unheard_peers(context, *former_, facts);
   view_.refresh(context, facts);
 }
