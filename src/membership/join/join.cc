@@ -92,6 +92,7 @@ void Join::on_command(Context& context, const hearsay::Join& command, bool quiet
   // Attempts of our own are repeated by join/reconnect.
   if (!quiet) running.retries_until = context.after(context.config.swim.stream_timeout / 2);
   if (!quiet) running.peers = command.peers;
+  if (!quiet) ++context.members.arrival().open_joins;
   running.waiting = static_cast<std::uint32_t>(command.peers.size());
   for (std::uint32_t i = 0; i < command.peers.size(); ++i) {
     const Wanted wanted = read_wanted(command.peers[i]);
@@ -278,6 +279,7 @@ void Join::one_done(Context& context, std::uint64_t number, std::string failure,
                   "name another node; the first one of a cluster joins nobody"};
   }
   if (running.quiet && error && error->code != Errc::invalid_argument) maybe_warn(context, *error);
+  if (!running.quiet) --context.members.arrival().open_joins;
   done(context, running.command, static_cast<std::uint32_t>(running.answered.size()), std::move(error));
   running_.erase(found);
 }

@@ -36,9 +36,10 @@ inline constexpr std::size_t kAccusersMax = 16;
 
 // How this node has come into its cluster.
 struct Arrival {
-  Time joined_at = kNever;    // when a peer first answered its join
-  bool is_with_seed = false;  // a seed has turned out to be this node itself, or a member that has joined it
-  std::size_t missed = 0;     // members from before its restart that are not in the table yet (join/former)
+  Time joined_at = kNever;     // when a peer first answered its join
+  bool is_with_seed = false;   // a seed has turned out to be this node itself, or a member that has joined it
+  std::size_t missed = 0;      // members from before its restart that are not in the table yet (join/former)
+  std::size_t open_joins = 0;  // those of the application that have neither succeeded nor failed yet
   // The members that were up when its last run ended, even if it misses them no more.
   std::set<std::string> saved_peers;
   WallTime started{};

@@ -168,7 +168,12 @@ std::string Tracker::why_incomplete(const Context& context) const {
   const bool has_met_cluster = compared_at != Time{};
   const bool may_lack_records =
       !has_copy || lacks_seed(context) || (facts_.good.version.empty() && !has_met_cluster);
-  if (may_lack_records && is_still_joining(context)) return " has not joined its cluster yet";
+  // A member that has left starts again with all keys, but without a list of the members that it lacks.
+  const table::Arrival& arrival = context.members.arrival();
+  const bool has_left = component::has_restarted(context) && arrival.saved_peers.empty() && !facts_.has_saved_list;
+  const bool is_returning =
+      has_left && arrival.open_joins > 0 && arrival.joined_at == kNever && !facts_.has_met_old_member;
+  if ((may_lack_records && is_still_joining(context)) || is_returning) return " has not joined its cluster yet";
   const bool is_copying =
       has_copy ? facts_.good.version.empty() && was_just_found(context, compared_at) : context.members.up() > 1;
   if (is_copying || !answer_in<kv::IsComplete>(services_.read(kv::IsComplete{}, now)))
