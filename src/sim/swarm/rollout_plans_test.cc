@@ -168,6 +168,9 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
       {1047152, "a machine without files got its turn while it was still booting"},
       {1053389, "the writer had seen the last members leave just before its write, and then restarted"},
       {1070306, "a scale-in ended three members in their turns, one after another"},
+      {1121788, "a member that had left rolled out alone while its join was still under way"},
+      {1123801, "a new machine replaced the excluded member that had outlived an agent without a sync"},
+      {1125790, "a barred member whose trial had failed dropped itself from the plan"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
 }
