@@ -131,8 +131,10 @@ std::set<std::string> unheard_excluded_members(const Context& context, const Fac
   std::set<std::string> names;
   if (!facts.present.plan || facts.is_present_good()) return names;
   for (const auto& [name, started] : facts.present.plan->excluded) {
-    if (facts.member(name).is_known() || former.has_ended(facts.prefix, name)) continue;
-    if (!has_left_or_shut_down(context.members, context.members.find(name))) names.insert(name);
+    if (facts.member(name).is_known() || has_left_or_shut_down(context.members, context.members.find(name)))
+      continue;
+    const auto end = former.ends().find(facts.prefix, name, context.now);
+    if (!former.has_ended(facts.prefix, name) && !(end && end->run >= started)) names.insert(name);
   }
   return names;
 }

@@ -171,6 +171,7 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
       {1121788, "a member that had left rolled out alone while its join was still under way"},
       {1123801, "a new machine replaced the excluded member that had outlived an agent without a sync"},
       {1125790, "a barred member whose trial had failed dropped itself from the plan"},
+      {1157985, "a new machine did not believe the saved leave of an excluded member"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
 }
