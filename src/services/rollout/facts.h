@@ -124,6 +124,8 @@ struct Facts {
   bool misses_members = false;        // by its own count, and not only by that of a member that it has joined
   std::vector<std::string> missed{};  // until then: those members, as far as they have been declared failed
   std::set<std::string> missed_by_others{};  // the participants that running members name as such
+  // It has restarted without a saved list, as after a leave, and does not know the fleet yet.
+  bool lacks_list = false;
   // One reason to miss members: it has left during this rollout, and has met only new members since its start.
   bool may_have_outdated_plan = false;
   std::set<std::string> former{};  // they count as down, although they have no report here (former_participants.h)

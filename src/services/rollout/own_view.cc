@@ -63,13 +63,17 @@ bool may_follow_outdated_plan(const Context& context, const Facts& facts) {
   if (!plan && !is_from_earlier_run) return false;
   if (facts.has_met_old_member) return false;
   const table::MemberTable& members = context.members;
+  // An agent without a sync that does not know the fleet may have been down since before the write.
+  const bool is_writer_lost = !plan && !members.find(facts.writer).valid();
   return std::ranges::none_of(members.order(), [&](MemberId id) {
     if (members.is_self(id) || !is_seen(members, id)) return false;
     const std::string name(members.name(id));
     const Participant& member = facts.member(name);
     if (plan && plan->bystanders.contains(name)) return true;
-    if (!member.is_known()) return context.now.steady - members.row(id).status_since >= kReportWait;
-    return member.report.is_resumed() || (plan && std::ranges::count(plan->order, name) > 0);
+    if (!member.is_known())
+      return !is_writer_lost && context.now.steady - members.row(id).status_since >= kReportWait;
+    return (member.report.is_resumed() && !member.report.lacks_list) ||
+           (plan && std::ranges::count(plan->order, name) > 0);
   });
 }
 
@@ -365,6 +369,7 @@ void OwnView::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
     if (!context.members.find(name).valid()) facts.missed.push_back(name);
   }
   facts.knows_fleet = knows_fleet_ = has_found_fleet(context, facts);
+  facts.lacks_list = !knows_fleet_ && component::has_restarted(context) && !facts.has_saved_list;
   if (!knows_fleet_) facts.missed_by_others = missed_by_other_members(context, facts);
 }
 

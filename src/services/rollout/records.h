@@ -80,6 +80,7 @@ struct Report {
   bool is_isolated = false;             // see Facts::knows_fleet
   bool misses_members = false;          // by its own count, it misses most members
   std::vector<std::string> missed{};    // the first of those, while it is isolated
+  bool lacks_list = false;              // see Facts::lacks_list
   bool awaits_former = false;           // see Facts::awaits_former
   std::vector<std::string> unheard{};   // ... and Facts::own_unheard
   std::string lost{};                   // a member that went down during a trial, or has failed
@@ -126,6 +127,7 @@ struct Report {
     field("halted_trial", halted_trial);
     field("halted_failure", halted_failure);
     field("isolated", is_isolated);
+    field("lacks_list", lacks_list);
     field("misses_members", misses_members);
     field("missed", missed);
     field("awaits_former", awaits_former);

@@ -159,6 +159,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   limit_task_time(in);
   const bool had_fallback = !report_.fallback.empty();
   report_.is_isolated = !facts.knows_fleet;
+  report_.lacks_list = facts.lacks_list;
   report_.misses_members = report_.is_isolated ? facts.misses_members : misses_most_participants(facts, verdicts);
   report_.missed = missed_participants_to_report(facts);
   report_.awaits_former = facts.awaits_former;

@@ -172,6 +172,8 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
       {1123801, "a new machine replaced the excluded member that had outlived an agent without a sync"},
       {1125790, "a barred member whose trial had failed dropped itself from the plan"},
       {1157985, "a new machine did not believe the saved leave of an excluded member"},
+      {1144812, "two members that had left took each other for witnesses of the time in between"},
+      {1152005, "a member that had left trusted an agent without a sync that had been down since before the write"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
 }
