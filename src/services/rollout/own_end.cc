@@ -24,6 +24,7 @@ void OwnEnds::on_barred(Time now, const Report& report, const std::string& proce
                         : is_unfinished               ? Result::going_back
                                                       : Result::orderly;
   runs_[report.prefix] = {report.started, result, now, now, process, is_healthy_in_soak};
+  if (is_unfinished) runs_[report.prefix].unfinished.emplace(report).is_stopped = true;
 }
 
 OwnEnds::Result OwnEnds::result_after(Time now, const LastRun& last, const StepRollout& step) {
@@ -64,6 +65,10 @@ std::map<std::string, OrderlyEnd> OwnEnds::all(Time now) const {
 bool OwnEnds::lacks_orderly_end(const std::string& prefix) const {
   const auto found = runs_.find(prefix);
   return found != runs_.end() && found->second.result != Result::orderly;
+}
+
+std::optional<Report> OwnEnds::unfinished_report(const std::string& prefix) const {
+  return lacks_orderly_end(prefix) ? runs_.at(prefix).unfinished : std::nullopt;
 }
 
 bool OwnEnds::may_have_failed(Time now, const std::string& prefix) const {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
 #include "services/rollout/facts.h"
@@ -21,6 +22,8 @@ class OwnEnds {
   std::map<std::string, OrderlyEnd> all(Time now) const;
   // Its sync is still going back, or has failed.
   bool lacks_orderly_end(const std::string& prefix) const;
+  // Meanwhile it publishes this report, which is still in the trial, in case the permission returns.
+  std::optional<Report> unfinished_report(const std::string& prefix) const;
   // Its sync has failed, or has fallen silent before it could go back.
   bool may_have_failed(Time now, const std::string& prefix) const;
   // The run of which that holds. 0: none.
@@ -37,6 +40,7 @@ class OwnEnds {
     bool was_healthy_in_soak = false;
     // A sync goes back kStepMax later. Heartbeats do not count, because its trial's commands are still running.
     Time refused_since = kNever;
+    std::optional<Report> unfinished{};
   };
   static Result result_after(Time now, const LastRun& last, const StepRollout& step);
 

@@ -55,7 +55,9 @@ TEST_F(EndOfBarredMember, is_told_once_its_sync_has_run_for_long_enough_to_go_ba
   now += 2s;
   EXPECT_FALSE(ends.may_have_failed(now, "web/"));
   EXPECT_EQ(ends.failed_run(now, "web/"), 0u);
+  EXPECT_EQ(ends.unfinished_report("web/").value().phase, Phase::soaking);
   EXPECT_TRUE(is_told_after(in_phase(Phase::soaking)));
+  EXPECT_FALSE(ends.unfinished_report("web/"));
 }
 
 TEST_F(EndOfBarredMember, is_a_failure_if_its_service_turns_unhealthy_before_the_sync_has_gone_back) {

@@ -78,7 +78,8 @@ void Rollouts::track_recorded_prefixes(const std::vector<std::string>& changed_k
 // Anybody can declare that a member has left, but only the member can say so in its report. A shutdown stands
 // there, too, because a new member may get that report from others, and meet no witness of the hand-over.
 Report Rollouts::report_to_publish(const Context& context, const Session& session) const {
-  Report report = session.report();
+  Report report = own_ends_.unfinished_report(session.report().prefix).value_or(session.report());
+  if (own_ends_.may_have_failed(context.now.steady, report.prefix)) return report;
   const bool shuts_down =
       life_ == Life::shutting_down &&
       (report.phase == Phase::failed || session.can_vouch_for_end(trackers_.at(report_key(report.prefix)).facts()));
@@ -129,8 +130,13 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
 }
 
 void Rollouts::on_command(Context& context, CommandId id, const NoteRefusedStep& refused) {
+  const std::string& prefix = refused.step.prefix;
+  const bool lacked_end = own_ends_.lacks_orderly_end(prefix);
   own_ends_.on_refused_step(context.now.steady, refused.step);
-  share_own_result(context, refused.step.prefix);
+  share_own_result(context, prefix);
+  const auto session = sessions_.find(prefix);
+  if (lacked_end && !own_ends_.lacks_orderly_end(prefix) && session != sessions_.end())
+    publish(context, session->second);
   done<NoteRefusedStep>(context, id, {});
 }
 
