@@ -49,9 +49,10 @@ def ask(node, *words):
     return ask_sentinel(node, *words, password="pw")
 
 
-def test_real_clients_write_through_a_planned_switch_and_a_crash(group):
+@pytest.mark.parametrize("ioredis_version", ["5.4.1", "6.2.0"])  # the order of the events is chosen for release 5
+def test_real_clients_write_through_a_planned_switch_and_a_crash(group, ioredis_version):
     python = foreign.debian("python3-redis", with_dependencies=True) / "usr/lib/python3/dist-packages"
-    ioredis = foreign.npm("ioredis", "5.4.1") / "ioredis"
+    ioredis = foreign.npm("ioredis", ioredis_version) / "ioredis"
     first = group.start()
     for command in ([sys.executable, "-c", REDIS_PY, python], ["node", "-e", IOREDIS, ioredis], ["sh", "-c", REDIS_CLI]):
         group.processes.append(first.spawn("clients.log", *command))
@@ -111,7 +112,7 @@ def test_subscribers_hear_of_replicas_and_of_a_lost_machine(group):
     wait_until("it is hidden", lambda: len(ask(node, "SENTINEL", "replicas", "redis")) == 1)
 
     # Nothing closes its connection, and it does not subscribe to +switch-master.
-    group.processes.append(node.spawn("clients.log", "node", "-e", NODE_REDIS, foreign.npm("redis", "5.8.2") / "redis", "127.0.0.1"))
+    group.processes.append(node.spawn("clients.log", "node", "-e", NODE_REDIS, foreign.npm("redis", "6.4.0") / "redis", "127.0.0.1"))
     wait_until("node-redis writes", lambda: first.call("GET", "node-redis"))
     group.part([first], [node, other])
     second = group.settled([node, other])
@@ -126,7 +127,7 @@ def test_node_redis_leaves_a_former_primary_although_its_port_cannot_reach_the_n
     second = group.coordinator()
     split, = group.others(first, second)
     split.call("CONFIG", "SET", "replica-priority", 0)
-    group.processes.append(first.spawn("clients.log", "node", "-e", NODE_REDIS, foreign.npm("redis", "5.8.2") / "redis", split.agent.ip))
+    group.processes.append(first.spawn("clients.log", "node", "-e", NODE_REDIS, foreign.npm("redis", "6.4.0") / "redis", split.agent.ip))
     wait_until("node-redis writes", lambda: first.call("GET", "node-redis"))
     group.part([split], [second])
     wait_until("that port misses the next primary", lambda: any("s-down-time" in one for one in ask(split, "SENTINEL", "replicas", "redis")))
