@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 file(STRINGS include/hearsay/version.h hearsay_version REGEX "define HEARSAY_VERSION_[A-Z]+ ")
 string(REGEX REPLACE "[^;]* ([0-9]+)" "\\1" hearsay_version "${hearsay_version}")
 list(JOIN hearsay_version "." hearsay_version)
@@ -25,16 +25,18 @@ option(HEARSAY_BENCH "Build the benches (Google Benchmark)" OFF)
 option(HEARSAY_FUZZ "Build the fuzz targets (clang)" OFF)
 set(HEARSAY_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)  # the public headers need only C++20
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and the scan would preprocess each source once more
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 include(GNUInstallDirs)
+include(HearsayCompiler)
 include(HearsayTargets)
 
 find_package(ZLIB REQUIRED)
-find_package(Boost 1.81 REQUIRED)  # headers only
+include(HearsayBoost)
 
 # ---- layers 0 to 6: the core. Pure: no clock, socket, file, thread, environment, stdout, mutable static. ----
 hearsay_library(core
@@ -59,11 +61,14 @@ endif()
 if(HEARSAY_HOST)
   find_package(OpenSSL 3.0 REQUIRED)
   find_package(SQLite3 3.37 REQUIRED)
+  if(NOT TARGET SQLite3::SQLite3)  # a package manager may still give it the name that CMake used before 4.3
+    add_library(SQLite3::SQLite3 ALIAS SQLite::SQLite3)
+  endif()
   find_package(Threads REQUIRED)
   hearsay_library(host FOLDERS runtime
     APART runtime/disk/boost_json.cc
     PUBLIC hearsay_core Threads::Threads
-    PRIVATE Boost::headers OpenSSL::Crypto SQLite::SQLite3)
+    PRIVATE Boost::headers OpenSSL::Crypto SQLite3::SQLite3)
 endif()
 
 # ---- the simulator, the agent and the command line ----

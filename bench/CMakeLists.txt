@@ -10,4 +10,4 @@ add_executable(hearsay_cluster_bench
   cluster/identities.cc)
 target_include_directories(hearsay_cluster_bench PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(hearsay_cluster_bench PRIVATE
-  hearsay_host hearsay_sim hearsay_core hearsay_flags Boost::headers CLI11::CLI11 fmt::fmt)
+  hearsay_host hearsay_sim hearsay_core hearsay_flags Boost::headers CLI11::CLI11)

@@ -27,7 +27,7 @@ endif()
 # The headers that each library and its tests precompile (HEARSAY_PRECOMPILE). A change to one of them compiles the whole
 # library again, so ours are listed only if nearly all sources include them anyway.
 set(hearsay_json boost/json/value.hpp boost/json/object.hpp boost/json/array.hpp boost/json/serialize.hpp)
-set(hearsay_system filesystem future thread boost/asio/io_context.hpp boost/asio/post.hpp boost/asio/steady_timer.hpp
+set(hearsay_system filesystem format future thread boost/asio/io_context.hpp boost/asio/post.hpp boost/asio/steady_timer.hpp
   boost/asio/ip/tcp.hpp ${hearsay_json})
 
 set(hearsay_headers_core boost/unordered/unordered_flat_map.hpp hearsay/node.h)
@@ -36,7 +36,7 @@ set(hearsay_headers_sim hearsay/node.h)
 set(hearsay_headers_host ${hearsay_system} hearsay/node.h)
 set(hearsay_headers_agent ${hearsay_system} hearsay/node.h)
 set(hearsay_headers_experiments ${hearsay_json} hearsay/node.h)
-set(hearsay_headers_cli ${hearsay_json} filesystem CLI/CLI.hpp hearsay/node.h)
+set(hearsay_headers_cli ${hearsay_json} filesystem format CLI/CLI.hpp hearsay/node.h)
 
 foreach(library core core_optimised sim host agent experiments cli)
   hearsay_precompile(hearsay_${library} ${hearsay_headers_${library}})

@@ -17,5 +17,5 @@ target_include_directories(hearsay_shared
 target_link_options(hearsay_shared PRIVATE LINKER:--version-script=${hearsay_exports})
 target_link_libraries(hearsay_shared PRIVATE
   -Wl,--whole-archive $<TARGET_FILE:hearsay_host> $<TARGET_FILE:hearsay_core> -Wl,--no-whole-archive
-  OpenSSL::Crypto SQLite::SQLite3 ZLIB::ZLIB Threads::Threads)
+  OpenSSL::Crypto SQLite3::SQLite3 ZLIB::ZLIB Threads::Threads)
 add_dependencies(hearsay_shared hearsay_core hearsay_host)

@@ -13,21 +13,18 @@ if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLA
     AND NOT HEARSAY_OPTIMIZE AND NOT HEARSAY_OPTIMISED_SWARM)
   set(hearsay_optimises OFF)
 endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND (hearsay_optimises OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13))
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND hearsay_optimises)
   # When it optimises, g++ takes the unused alternatives of a moved std::variant or std::optional for uninitialised.
   target_compile_options(hearsay_flags INTERFACE -Wno-maybe-uninitialized)
 endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-  # g++ 12 at -O3 wrongly warns of overlapping copies in std::string (GCC bug 105651).
-  target_compile_options(hearsay_flags INTERFACE -Wno-restrict)
-elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # g++ 14 at -O3 wrongly warns of a negative length when it compares two std::vector of bytes.
-  target_compile_options(hearsay_flags INTERFACE -Wno-stringop-overread)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # g++ suspects every temporary in one branch of ?:, && or ||. Level 1 reports only pointers that surely dangle.
+  target_compile_options(hearsay_flags INTERFACE -Wdangling-pointer=1)
 endif()
 # New compilers have new warnings, which must not break anybody's build. So warnings are errors only in continuous
 # integration (CI=true), and only with the compilers that it knows. Package managers run in that of other projects, so
 # the recipes set HEARSAY_ALLOW_WARNINGS.
-set(hearsay_known_compilers GNU-12 GNU-14 Clang-14 Clang-19)
+set(hearsay_known_compilers GNU-16 Clang-22)
 string(REGEX MATCH "^[0-9]+" hearsay_compiler "${CMAKE_CXX_COMPILER_VERSION}")
 string(PREPEND hearsay_compiler "${CMAKE_CXX_COMPILER_ID}-")
 option(HEARSAY_ALLOW_WARNINGS "Warnings are no errors, even with CI=true" OFF)
@@ -69,11 +66,9 @@ set(HEARSAY_PROFILE USE CACHE STRING "USE the recorded profile where it fits, RE
 function(hearsay_profile name)
   if(NOT HEARSAY_PROFILE MATCHES "^(USE|RECORD)$" OR NOT HEARSAY_UNITY OR NOT PROJECT_IS_TOP_LEVEL
       OR NOT CMAKE_BUILD_TYPE MATCHES "^(Release|RelWithDebInfo)$" OR NOT CMAKE_GENERATOR MATCHES "Ninja$|Makefiles$"
-      OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\.2\\.")
+      OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^16\\.2\\.")
     return()
   endif()
-  # With profiles, g++ 12 takes temporaries behind && and || for dangling.
-  target_compile_options(hearsay_${name} PRIVATE -Wno-dangling-pointer)
   if(HEARSAY_PROFILE STREQUAL "RECORD")
     target_compile_options(hearsay_${name} PRIVATE -fprofile-generate -fprofile-update=atomic)
     target_link_options(hearsay_${name} INTERFACE -fprofile-generate)
@@ -122,7 +117,7 @@ function(hearsay_library name)
   add_library(hearsay_${name} STATIC ${sources} ${arg_APART})
   add_library(hearsay::${name} ALIAS hearsay_${name})
   set_target_properties(hearsay_${name} PROPERTIES EXPORT_NAME ${name} POSITION_INDEPENDENT_CODE ON)
-  target_compile_features(hearsay_${name} PUBLIC cxx_std_20)
+  target_compile_features(hearsay_${name} INTERFACE cxx_std_20 PRIVATE cxx_std_23)
   # Without the first option, g++ does not inline functions that could be replaced at load time. The second avoids
   # "unique" symbols, which cannot be hidden (cmake/seal.sh).
   target_compile_options(hearsay_${name} PRIVATE -fno-semantic-interposition $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
@@ -173,6 +168,8 @@ function(hearsay_tests name)
   hearsay_link_quickly(${name}_tests)
   target_link_libraries(${name}_tests PRIVATE hearsay_${name} hearsay_flags ${private}
     hearsay_test_data GTest::gmock_main rapidcheck rapidcheck_gtest)
+  # rapidcheck uses std::aligned_storage, and clang reports that even in a header of the system. g++ checks our code.
+  target_compile_options(${name}_tests PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>)
   if(NOT "OPTIMISED" IN_LIST ARGN)
     target_compile_options(${name}_tests PRIVATE -O0)
     hearsay_prefer_copies_of(${name}_tests ${name})  # as they are shipped

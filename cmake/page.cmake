@@ -1,6 +1,6 @@
 # Bundles the page of WEB in the folder WORK, and writes it to WORK/page_files.cc. If that is not possible and WANTED
 # is AUTO, the source contains the reason instead. Run by HearsayPage.cmake; it writes nothing into the source tree.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 # Runs a command in WORK. Sets `missing` if it fails.
 function(step what)
@@ -22,10 +22,14 @@ endfunction()
 
 set(missing "")
 file(REMOVE ${WORK}/failed)
+execute_process(COMMAND node --print process.versions.node OUTPUT_VARIABLE node OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
 if(NOT WANTED)
   set(missing "HEARSAY_PAGE was OFF")
 elseif(NOT NPM)
   set(missing "npm was not installed")
+elseif(node AND node VERSION_LESS 26)
+  set(missing "Node.js ${node} was too old")
+  file(TOUCH ${WORK}/failed)
 else()
   file(REMOVE_RECURSE ${WORK}/src)
   file(COPY ${WEB}/src DESTINATION ${WORK})
@@ -48,9 +52,9 @@ endif()
 
 if(missing)
   if(WANTED AND NOT WANTED STREQUAL "AUTO")
-    message(FATAL_ERROR "HEARSAY_PAGE is ${WANTED}, but ${missing}. It needs node 18 or later, npm and its registry.")
+    message(FATAL_ERROR "HEARSAY_PAGE is ${WANTED}, but ${missing}. It needs Node.js 26 or later, npm and its registry.")
   endif()
-  message("hearsay is built without its page: ${missing}. The page needs node 18 or later, npm and its registry.")
+  message("hearsay is built without its page: ${missing}. The page needs Node.js 26 or later, npm and its registry.")
   set(arrays "")
   set(fields "{}, {}, {}, {}, \"${missing}\"")
 else()

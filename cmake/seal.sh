@@ -13,7 +13,7 @@ whole=$archive.o
 foreign=$archive.foreign
 trap 'rm -f "$whole" "$foreign"' EXIT
 "${LD:-ld}" -r --force-group-allocation --whole-archive "$archive" -o "$whole"
-"${NM:-nm}" --defined-only "$whole" | awk '$2 ~ /[A-Zuvw]/ && $3 ~ /(^|[0-9])(boost|fmt)/ { print $3 }' >"$foreign"
+"${NM:-nm}" --defined-only "$whole" | awk '$2 ~ /[A-Zuvw]/ && $3 ~ /(^|[0-9])boost/ { print $3 }' >"$foreign"
 [ ! -s "$foreign" ] || "${OBJCOPY:-objcopy}" --localize-symbols="$foreign" "$whole"  # it fails on an empty list
 rm -f "$archive"
 "${AR:-ar}" rcs "$archive" "$whole"

@@ -110,7 +110,7 @@ def tidy(build: Path) -> list[str]:
     passed = Passed("tidy")
 
     def check(unit: Unit) -> str:
-        command = f"clang-tidy --quiet '--warnings-as-errors=*' -p . {shlex.quote(str(unit.file))}"
+        command = f"clang-tidy-22 --quiet '--warnings-as-errors=*' -p . {shlex.quote(str(unit.file))}"
         return passed.record(unit, error_of(command, build))
 
     with ThreadPoolExecutor(JOBS) as pool:

@@ -69,11 +69,19 @@ bad_usage() {
   exit 2
 }
 
+# require_tool <name> <oldest version> <command that prints its version>...
+require_tool() {
+  local name=$1 oldest=$2 cure="Install it, and put its $3 first on the PATH."
+  shift 2
+  [[ $("$@" 2>/dev/null) =~ [0-9]+(\.[0-9]+)+ ]] || die "hearsay needs $name $oldest or later, but there is no $1 that runs. $cure"
+  printf '%s\n' "$oldest" "${BASH_REMATCH[0]}" | sort --version-sort --check=quiet ||
+    die "hearsay needs $name $oldest or later, but $(command -v "$1") is ${BASH_REMATCH[0]}. $cure"
+}
+
 # Installs what the presets quick and dev need. They are quicker with clang and lld, but work without them.
 bootstrap_quick() {
-  script/bootstrap quick && return
   script/bootstrap build || return
-  echo "${0##*/}: continuing without those packages; the build takes longer"
+  script/bootstrap quick || echo "${0##*/}: continuing without those packages; the build takes longer"
 }
 
 # configure <preset>: quiet unless it fails.
@@ -94,18 +102,4 @@ build() {
   shift
   make_build_folder
   { flock 9 && configure "$preset" && cmake --build --preset "$preset" -j "$jobs" --target "$@"; } 9>"build/$preset.lock"
-}
-
-# build_with_page <preset> <target>...: if npm is missing, installs it while the compiler works, and then adds the
-# page. If npm cannot be installed, the program has no page.
-build_with_page() {
-  if ! command -v npm >/dev/null; then
-    configure "$1" || return 1
-    script/bootstrap page &
-    local installer=$! status=0
-    cmake --build --preset "$1" -j "$jobs" --target "${@:2}" || status=$?
-    wait "$installer" || true
-    ((status == 0)) || return "$status"
-  fi
-  build "$@"
 }

@@ -3,13 +3,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <fmt/format.h>
-
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <cstdio>
 #include <cstdlib>
+#include <print>
 #include <thread>
 
 #include "cluster/report.h"
@@ -51,7 +50,7 @@ bool open_files_suffice(std::size_t nodes) {
   ::setrlimit(RLIMIT_NOFILE, &limit);
   const std::size_t wanted = nodes * kFilesPerNode + kFilesMore;
   if (limit.rlim_max >= wanted) return true;
-  fmt::print(
+  std::print(
       stderr,
       "cluster: {} nodes behind sockets need {} open files, and the system allows {}; raise the limit as root "
       "('ulimit -n {}') or take fewer --nodes\n",
@@ -63,14 +62,14 @@ Figures measure_here(Plan plan, const std::string& driver) {
   if (driver == "key") plan.trust = Trust::key;
   if (driver == "identities") plan.trust = Trust::identities;
   const Progress progress = [&](const std::string& what) {
-    fmt::print(stderr, "{} nodes, {}: {}\n", plan.nodes, driver, what);
+    std::print(stderr, "{} nodes, {}: {}\n", plan.nodes, driver, what);
   };
   const auto cluster = driver == "virtual" ? make_virtual(plan.seed)
                                            : make_loopback(plan.seed, plan.threads, plan.trust, plan.nodes);
   try {
     return measure(plan, *cluster, progress);
   } catch (const NoValue& missing) {
-    fmt::print(stderr, "cluster: {}\n", missing.what());
+    std::print(stderr, "cluster: {}\n", missing.what());
     return {};
   }
 }
@@ -161,8 +160,8 @@ int run(const Options& options) {
       }
     }
   }
-  fmt::print("{}", options.format == "json" ? json_of(options.plan, runs) : table_of(runs));
-  if (!complete) fmt::print(stderr, "cluster: some runs gave no figures; see above\n");
+  std::print("{}", options.format == "json" ? json_of(options.plan, runs) : table_of(runs));
+  if (!complete) std::print(stderr, "cluster: some runs gave no figures; see above\n");
   return complete ? 0 : 1;
 }
 

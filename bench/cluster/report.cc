@@ -1,9 +1,8 @@
 #include "cluster/report.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <boost/json.hpp>
+#include <format>
 #include <set>
 #include <thread>
 
@@ -26,10 +25,10 @@ json::object object_of(const Figures& figures) {
 std::string cell_of(std::vector<double> values, int decimals) {
   const auto median = quantile(values, 0.5);
   if (!median) return "-";
-  const auto text = [&](double value) { return fmt::format("{:.{}f}", value, decimals); };
+  const auto text = [&](double value) { return std::format("{:.{}f}", value, decimals); };
   const auto [least, greatest] = std::ranges::minmax(values);
   const std::string middle = text(*median);
-  return text(least) == text(greatest) ? middle : fmt::format("{} ({}-{})", middle, text(least), text(greatest));
+  return text(least) == text(greatest) ? middle : std::format("{} ({}-{})", middle, text(least), text(greatest));
 }
 
 struct Column {
@@ -146,9 +145,9 @@ std::string table_of(std::span<const Run> runs) {
       }
     }
     for (const auto& peer : recorded()) {
-      if (peer.nodes == nodes) columns.push_back({fmt::format("[{}]", peer.subject), {&peer.figures}});
+      if (peer.nodes == nodes) columns.push_back({std::format("[{}]", peer.subject), {&peer.figures}});
     }
-    text += fmt::format("{}{} nodes, load of the machine before each run {}\n", text.empty() ? "" : "\n", nodes,
+    text += std::format("{}{} nodes, load of the machine before each run {}\n", text.empty() ? "" : "\n", nodes,
                         cell_of(loads, 1));
     std::vector<std::vector<std::string>> rows{{""}};
     for (const auto& column : columns) rows[0].push_back(column.head);
@@ -164,11 +163,11 @@ std::string table_of(std::span<const Run> runs) {
       }
     }
     for (const auto& row : rows) {
-      text += fmt::format("  {:<42}", row[0]);
+      text += std::format("  {:<42}", row[0]);
       for (std::size_t i = 1; i < row.size(); ++i) {
         std::size_t width = 0;
         for (const auto& other : rows) width = std::max(width, other[i].size());
-        text += fmt::format("  {:>{}}", row[i], width);
+        text += std::format("  {:>{}}", row[i], width);
       }
       text += '\n';
     }

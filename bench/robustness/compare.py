@@ -24,7 +24,7 @@ Case = dict[str, float]
 def simulate(checkout: Path) -> Iterator[Case]:
     build = checkout / "build/release"
     program = build / "robustness"
-    subprocess.run(["g++", "-std=c++20", "-O1", "-DNDEBUG", f"-I{checkout}/src", f"-I{checkout}/include", "-o", program,
+    subprocess.run(["g++", "-std=c++23", "-O1", "-DNDEBUG", f"-I{checkout}/src", f"-I{checkout}/include", "-o", program,
                     Path(__file__).with_name("cases.cc"), f"-L{build}", "-lhearsay_testing", "-lhearsay_core", "-lz"], check=True)
     with subprocess.Popen(program, stdout=subprocess.PIPE) as process:
         yield from map(json.loads, process.stdout or ())

@@ -12,7 +12,8 @@ from setuptools import Extension, setup
 from setuptools.command.build_ext import build_ext
 
 ROOT = Path(__file__).resolve().parent.parent.parent
-NEEDED = "On Debian 12: apt-get install g++ make cmake libboost1.81-dev libssl-dev libsqlite3-dev zlib1g-dev"
+NEEDED = ("It needs GCC 16 and CMake 4.4. For the rest, on Debian 12:\n"
+          "apt-get install make libboost1.81-dev libssl-dev libsqlite3-dev zlib1g-dev")
 
 
 def version() -> str:

@@ -1,8 +1,7 @@
 #include "api/text.h"
 
-#include <fmt/format.h>
-
 #include <chrono>
+#include <format>
 
 #include "http/json.h"
 
@@ -24,7 +23,7 @@ std::string time_text(WallTime time) {
   const auto day = floor<days>(since);
   const year_month_day date{sys_days(day)};
   const auto ms = floor<milliseconds>(since - day).count();
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),
+  return std::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),
                      static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), ms / 3'600'000,
                      ms / 60'000 % 60, ms / 1000 % 60, ms % 1000);
 }
@@ -42,9 +41,9 @@ std::string printable(std::string_view text) {
     unsigned code = bytes == 1 ? lead : lead & (0x7fu >> bytes);
     for (std::size_t k = 1; k < bytes; ++k) code = code << 6 | (static_cast<unsigned char>(clean[i + k]) & 0x3f);
     if (code < 0x20 || (code >= 0x7f && code < 0xa0)) {  // C0, DEL, C1: U+009B is CSI in one character
-      out += fmt::format("\\x{:02x}", code);
+      out += std::format("\\x{:02x}", code);
     } else if (turns_or_ends_a_line(code)) {
-      out += fmt::format("\\u{:04x}", code);
+      out += std::format("\\u{:04x}", code);
     } else {
       out.append(clean, i, bytes);
     }

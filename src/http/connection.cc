@@ -1,9 +1,8 @@
 #include "http/connection.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <boost/asio/post.hpp>
+#include <format>
 #include <utility>
 
 #include "http/caller.h"
@@ -502,7 +501,7 @@ void Connection::send_event(std::string_view event, std::string_view data, std::
 }
 
 void Connection::append_event(std::string_view text) {
-  if (answer_options_.chunked) events_ += fmt::format("{:x}\r\n", text.size());
+  if (answer_options_.chunked) events_ += std::format("{:x}\r\n", text.size());
   events_ += text;
   if (answer_options_.chunked) events_ += "\r\n";
   count_unread();

@@ -1,11 +1,10 @@
 #include "http/message.h"
 
-#include <fmt/format.h>
-
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <cstdio>
 #include <ctime>
+#include <format>
 
 #include "http/json.h"
 
@@ -220,7 +219,7 @@ std::string percent_encode(std::string_view text) {
       out.push_back(c);
       continue;
     }
-    out += fmt::format("%{:02X}", static_cast<unsigned char>(c));
+    out += std::format("%{:02X}", static_cast<unsigned char>(c));
   }
   return out;
 }

@@ -56,4 +56,4 @@ def test_without_a_working_npm_the_build_says_so(tmp_path: Path, npm: str, reaso
     done = build("AUTO")
     assert done.returncode == 0 and f"built without its page: {reason}" in done.stderr
     assert reason in (tmp_path / "page_files.cc").read_text()
-    subprocess.run(["g++", "-std=c++20", "-fsyntax-only", f"-I{ROOT}/src", tmp_path / "page_files.cc"], check=True)
+    subprocess.run(["g++", "-std=c++23", "-fsyntax-only", f"-I{ROOT}/src", tmp_path / "page_files.cc"], check=True)

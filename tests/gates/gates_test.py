@@ -141,7 +141,7 @@ def test_a_trace_that_depends_on_the_optimisation_is_found(checkout):
     checkout.write("src/services/planted.cc", "#ifdef __OPTIMIZE__\nint hash() { return 1; }\n#else\nint hash() { return 0; }\n#endif\n")
     checkout.write("src/sim/tests/trace_hash_test.cc", "int hash();\nint main() { return hash(); }\n")
     output = checkout.failure_of("script/trace-hash")
-    for compiler in ("g++", "clang++"):
+    for compiler in ("g++", "clang++-22"):
         assert f"{compiler} -O0: as recorded" in output and f"{compiler} -O3: FAILED" in output, output
 
 

@@ -25,7 +25,7 @@ def build() -> Path:
            "-c", "commit.gpgsign=false"]
     run(*git, "add", "CMakeLists.txt", "cmake", "include", "src", cwd=ROOT)
     run(*git, "commit", "--no-verify", "-m", "all", cwd=ROOT)
-    missing = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("CLI11", "tomlplusplus", "fmt", "GTest")]
+    missing = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("CLI11", "tomlplusplus", "GTest")]
     run("cmake", "-S", PROJECT, "-B", build, "-G", "Unix Makefiles", f"-DURL={origin.as_uri()}", "-DHEARSAY_SHARED=ON", *missing)
     run("cmake", "--build", build, "-j", os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL", 2))
     return build

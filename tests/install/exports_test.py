@@ -37,7 +37,7 @@ def needs_the_library(node: dict[str, Any]) -> bool:
 
 @pytest.fixture(scope="module")
 def nodes() -> list[dict[str, Any]]:
-    text = run("clang++", "-std=c++20", "-fsyntax-only", f"-I{ROOT}/include", "-Xclang", "-ast-dump=json", "-Xclang",
+    text = run("clang++-22", "-std=c++20", "-fsyntax-only", f"-I{ROOT}/include", "-Xclang", "-ast-dump=json", "-Xclang",
                "-ast-dump-filter=hearsay", "-x", "c++", "-", input="".join(f'#include "{path}"\n' for path in HEADERS))
     trees = json.loads("[" + re.sub(r"^Dumping .*\n", "", text, flags=re.M).replace("\n}\n{", "\n},{") + "]")
     return [node for tree in trees for node in declarations(tree)]

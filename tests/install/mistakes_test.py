@@ -19,7 +19,7 @@ def compiled(compiler, call):
                           input=PROGRAM.format(call=call), capture_output=True, text=True)
 
 
-@pytest.mark.parametrize("compiler", ["g++", "clang++"])
+@pytest.mark.parametrize("compiler", ["g++", "clang++-22"])
 @pytest.mark.parametrize("call, sentence", [
     ('WatchKv{"app/"}, [](const KvUpdates&) {}', "a function for the parts comes third"),
     ('WatchKv{"app/"}, [](const KvUpdates&) {}, {}', "a function for the parts comes third"),
@@ -33,7 +33,7 @@ def test_a_function_in_the_wrong_place_is_told_in_a_sentence(compiler, call, sen
     assert "<stdin>:5" in done.stderr and len(done.stderr.splitlines()) <= 15, done.stderr
 
 
-@pytest.mark.parametrize("compiler", ["g++", "clang++"])
+@pytest.mark.parametrize("compiler", ["g++", "clang++-22"])
 def test_a_single_change_needs_no_braces_of_its_own(compiler):
     done = compiled(compiler, 'WriteKv{{"app/limit", "250"}}')
     assert done.returncode == 0, done.stderr

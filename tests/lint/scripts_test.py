@@ -58,7 +58,7 @@ def test_a_build_folder_that_cannot_be_made_is_named(checkout, name):
 def test_a_checkout_builds_after_it_was_moved(checkout, tmp_path):
     shutil.copy(ROOT / "CMakePresets.json", checkout)
     shutil.copytree(ROOT / "cmake", checkout / "cmake")
-    (checkout / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 3.25)\nproject(empty NONE)\n")
+    (checkout / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 4.4)\nproject(empty NONE)\n")
     assert run("script/build", "quick", "all", cwd=checkout).returncode == 0
     done = run("script/build", "quick", "all", cwd=checkout.rename(tmp_path / "moved"))
     assert done.returncode == 0, done
@@ -126,6 +126,22 @@ def test_a_failure_counts_also_in_the_background(checkout, failing):
 def test_the_quick_tests_refuse_a_part_that_needs_another_build(checkout):
     done = run("script/test", "--quick", "purity", cwd=checkout)
     assert done.returncode == 1 and "leave out --quick" in done.stdout, done
+
+
+@pytest.mark.parametrize("tool, says, message", [
+    ("g++", "12.2.0", "needs GCC 16 or later, but {} is 12.2.0"),
+    ("g++", "", "needs GCC 16 or later, but there is no g++ that runs"),
+    ("cmake", "cmake version 4.3.10", "needs CMake 4.4 or later, but {} is 4.3.10"),
+    ("node", "v8.17.0", "needs Node.js 26 or later, but {} is 8.17.0"),
+])
+def test_a_tool_that_is_too_old_is_named_before_anything_is_installed(checkout, tool, says, message):
+    (checkout / "bin").mkdir()
+    for name, text in ((tool, says), ("apt-get", "apt has run")):
+        (checkout / "bin" / name).write_text(f"#!/bin/sh\necho {text}\n")
+        (checkout / "bin" / name).chmod(0o755)
+    done = run("env", "-u", "HEARSAY_BOOTSTRAP", "script/bootstrap", "test", cwd=checkout, PATH=f"{checkout}/bin:{os.environ['PATH']}")
+    assert done.returncode == 1 and message.format(checkout / "bin" / tool) in done.stdout, done
+    assert len(done.stdout.splitlines()) == 1, done
 
 
 @pytest.mark.parametrize("status, compiler", [(0, "clang++"), (1, "g++")])

@@ -102,9 +102,9 @@ class Attack {
     for (auto& byte : noise_) byte = static_cast<std::uint8_t>(rng_.next());
     nested_ = ping();
     for (int depth = 0; depth < 100; ++depth) {
-      Bytes outer{7, 1, static_cast<std::uint8_t>(nested_.size() >> 8), static_cast<std::uint8_t>(nested_.size())};
-      outer.insert(outer.end(), nested_.begin(), nested_.end());
-      nested_ = std::move(outer);
+      const std::size_t size = nested_.size();
+      nested_.insert(nested_.begin(),
+                     {7, 1, static_cast<std::uint8_t>(size >> 8), static_cast<std::uint8_t>(size)});
     }
   }
 

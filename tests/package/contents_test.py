@@ -32,3 +32,17 @@ def test_the_library_is_named_after_its_soname_and_comes_with_all_headers(packag
     assert files(development) >= {f"/usr/include/{header.relative_to(include)}" for header in include.rglob("*.h")}
     names = {file.rpartition("/")[2] for file in files(development)}
     assert names >= {"libhearsay.so", "libhearsay_host.a", "hearsayConfig.cmake", "hearsay.pc"}
+
+
+def test_a_program_that_debians_own_compiler_builds_can_use_the_shared_library(packages, request, tmp_path):
+    for package in packages.glob("libhearsay*.deb"):
+        run("dpkg-deb", "--extract", package, tmp_path)
+    (library,) = tmp_path.glob("usr/lib/*/libhearsay.so")
+    # This machine has the standard library of a newer GCC too, which those that install the package do not have.
+    assert "libstdc++" not in run("readelf", "--dynamic", library).stdout
+    if field(package, "Architecture") != run("dpkg", "--print-architecture").stdout.strip():
+        return
+    source = request.config.rootpath / "tests/install/with_host.cc"
+    run("/usr/bin/g++", "-std=c++20", f"-I{tmp_path}/usr/include", source, library, "-o", tmp_path / "program",
+        f"-Wl,-rpath,{library.parent}:/usr/lib/{library.parent.name}")
+    assert "first 127.0.0.1:" in run(tmp_path / "program").stdout

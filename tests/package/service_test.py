@@ -141,7 +141,7 @@ def released_package(package, folder):
     run("dpkg-deb", "--raw-extract", package, folder)
     shutil.copy(program, folder / "usr/bin/hearsay")
     (folder / "usr/lib/hearsay").mkdir(parents=True)
-    for library in re.findall(r"=> (\S+/lib(?:fmt|toml)\S+)", run("ldd", program).stdout):
+    for library in re.findall(r"=> (\S+/lib(?:fmt|toml|stdc\+\+)\S+)", run("ldd", program).stdout):
         shutil.copy(library, folder / "usr/lib/hearsay")
     (service,) = folder.glob("**/hearsay.service")
     service.write_text(service.read_text().replace("Type=notify", "Type=notify\nEnvironment=LD_LIBRARY_PATH=/usr/lib/hearsay"))

@@ -74,7 +74,7 @@ def mutable_objects(archive):
 def impure(tmp_path_factory):
     """An archive of impure.cc, compiled like the core."""
     where = tmp_path_factory.mktemp("impure")
-    output_of("g++", "-std=c++20", "-O2", "-fPIC", "-c", HERE / "impure.cc", "-o", where / "impure.cc.o")
+    output_of("g++", "-std=c++23", "-O2", "-fPIC", "-c", HERE / "impure.cc", "-o", where / "impure.cc.o")
     output_of("ar", "rcs", where / "libimpure.a", where / "impure.cc.o")
     return where / "libimpure.a"
 

@@ -41,6 +41,13 @@ def test_a_program_of_a_release_compiles_against_the_present_headers(release, na
     assert done.returncode == 0, done.stderr
 
 
+def test_the_public_headers_need_only_the_language_and_the_compiler_of_the_releases():
+    source = "".join(f"#include <hearsay/{header.name}>\n" for header in sorted(ROOT.glob("include/hearsay/*.h")))
+    debians_compiler = "/usr/bin/g++"
+    subprocess.run([debians_compiler, "-std=c++20", "-pedantic-errors", "-fsyntax-only", f"-I{ROOT}/include", "-x", "c++", "-"],
+                   input=source, text=True, check=True)
+
+
 def test_a_driver_of_its_own_still_names_the_memory_that_nodes_share():
     source = """#include <hearsay/node.h>
     struct Driver {

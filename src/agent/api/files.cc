@@ -2,7 +2,7 @@
 // /v1/file-history and /v1/file-rollback: their earlier versions.
 #include "agent/api/files.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "agent/api/file_announcer.h"
 #include "agent/api/kv_views.h"
@@ -196,7 +196,7 @@ class FileRoutes {
 api::FileInfo file_view(const FileInfo& file, const KvVersion& version) {
   return {.name = file.name,
           .size = file.size,
-          .mode = fmt::format("{:03o}", file.mode),
+          .mode = std::format("{:03o}", file.mode),
           .sha256 = file.sha256,
           .id = file.id,
           .origin = file.origin,

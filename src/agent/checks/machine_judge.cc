@@ -1,8 +1,7 @@
 #include "agent/checks/machine_judge.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <utility>
 
 #include "base/duration_text.h"
@@ -29,7 +28,7 @@ Health judge_left(std::uint64_t left, const LowMarks& marks, Health before) {
 
 std::string binary_size_text(std::uint64_t bytes) {
   const auto size = static_cast<double>(bytes);
-  return size < kGiB ? fmt::format("{:.0f} MiB", size / kMiB) : fmt::format("{:.1f} GiB", size / kGiB);
+  return size < kGiB ? std::format("{:.0f} MiB", size / kMiB) : std::format("{:.1f} GiB", size / kGiB);
 }
 
 }  // namespace
@@ -47,7 +46,7 @@ Probed judge_disk(const DiskFigures& disk, Health before) {
       disk.inodes == 0 ? Health::passing
                        : judge_left(disk.inodes_free,
                                     {std::min(inodes * 0.05, 10'000.0), std::min(inodes * 0.01, 1'000.0)}, before);
-  if (names > space) return {names, fmt::format("{} of {} inodes are free", disk.inodes_free, disk.inodes)};
+  if (names > space) return {names, std::format("{} of {} inodes are free", disk.inodes_free, disk.inodes)};
   return {space, binary_size_text(disk.bytes_free) + " of " + binary_size_text(disk.bytes) + " are free"};
 }
 
@@ -65,8 +64,8 @@ Probed judge_load(const LoadFigures& load, Health before) {
   const double calm = before == Health::passing ? 1 : 1 / kCalmFactor;
   const double each = load.average / std::max(load.processors, 1u);
   const bool high = each > kProgramsMax * calm && load.waiting_percent.value_or(100) > kWaitingMax * calm;
-  std::string text = fmt::format("{:.1f} programs for each processor", each);
-  if (load.waiting_percent) text += fmt::format("; one had to wait {:.0f} % of the time", *load.waiting_percent);
+  std::string text = std::format("{:.1f} programs for each processor", each);
+  if (load.waiting_percent) text += std::format("; one had to wait {:.0f} % of the time", *load.waiting_percent);
   return {high ? Health::warning : Health::passing, std::move(text)};
 }
 

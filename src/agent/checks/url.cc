@@ -1,11 +1,10 @@
 #include "agent/checks/url.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <boost/url/parse.hpp>
 #include <boost/url/url.hpp>
 #include <charconv>
+#include <format>
 
 #include "base/ascii.h"
 #include "hearsay/address.h"
@@ -24,7 +23,7 @@ template <class Predicate>
 std::string percent_encode_if(std::string_view text, Predicate is_encoded) {
   std::string out;
   for (const char c : text)
-    out += is_encoded(c) ? fmt::format("%{:02X}", static_cast<unsigned char>(c)) : std::string(1, c);
+    out += is_encoded(c) ? std::format("%{:02X}", static_cast<unsigned char>(c)) : std::string(1, c);
   return out;
 }
 

@@ -1,9 +1,8 @@
 #include "agent/config/go_strings.h"
 
-#include <fmt/format.h>
-
 #include <charconv>
 #include <cstdint>
+#include <format>
 #include <optional>
 
 #include "base/utf8.h"
@@ -26,12 +25,12 @@ std::optional<std::uint32_t> escaped_number(std::string_view text, std::string_v
 
 std::string json_of_byte(std::uint32_t byte) {
   const bool needs_escape = byte < ' ' || byte == '"' || byte == '\\';
-  return needs_escape ? fmt::format("\\u{:04x}", byte) : std::string(1, static_cast<char>(byte));
+  return needs_escape ? std::format("\\u{:04x}", byte) : std::string(1, static_cast<char>(byte));
 }
 
 std::string json_of_code_point(std::uint32_t code) {
-  if (code < 0x10000) return fmt::format("\\u{:04x}", code);
-  return fmt::format("\\u{:04x}\\u{:04x}", 0xd800 + ((code - 0x10000) >> 10), 0xdc00 + (code & 0x3ff));
+  if (code < 0x10000) return std::format("\\u{:04x}", code);
+  return std::format("\\u{:04x}\\u{:04x}", 0xd800 + ((code - 0x10000) >> 10), 0xdc00 + (code & 0x3ff));
 }
 
 HclString read_hcl_escape(std::string_view text) {

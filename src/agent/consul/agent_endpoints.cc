@@ -1,5 +1,5 @@
 // /v1/agent: what this agent says about itself, its services and its members, and how members join and leave.
-#include <fmt/format.h>
+#include <format>
 
 #include <boost/json/serialize.hpp>
 
@@ -60,7 +60,7 @@ Found read_own_service(const Context& context, const Call& call) {
     if (!local) return out.answer(text_answer(404, "unknown service ID: " + http::clean_text(call.name)));
     json::object service = context.objects.own_service(local->definition.instance, *call.nodes);
     const std::uint64_t content = base::quick_hash(as_bytes(json::serialize(service)));
-    const std::string hash = fmt::format("{:x}", content);
+    const std::string hash = std::format("{:x}", content);
     service["ContentHash"] = hash;
     http::Response response = json_answer(call.request, service);
     response.fields.emplace_back("X-Consul-ContentHash", hash);

@@ -1,8 +1,7 @@
 #include "agent/consul/objects.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <boost/json/array.hpp>
 
 #include "agent/checks/consul_names.h"
@@ -78,7 +77,7 @@ json::object check_fields(const std::string& node, const CheckResult& check, con
 std::string go_duration(Duration time) {
   using namespace std::chrono_literals;
   const auto with_fraction = [](Duration part, Duration unit) {
-    return fmt::format("{:.11g}", static_cast<double>(part.count()) / static_cast<double>(unit.count()));
+    return std::format("{:.11g}", static_cast<double>(part.count()) / static_cast<double>(unit.count()));
   };
   if (time < 1s) return with_fraction(time, 1ms) + "ms";
   const std::string hours = time < 1h ? "" : std::to_string(time / 1h) + "h";

@@ -1,13 +1,12 @@
 #include "agent/leader/etcd.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <charconv>
 #include <chrono>
+#include <format>
 #include <iterator>
 
 #include "base/base64.h"
@@ -272,7 +271,7 @@ Result<Etcd::Found> Etcd::oldest(std::string_view election) {
 }
 
 std::string Etcd::candidate(std::string_view election, std::int64_t lease) {
-  return fmt::format("{}/{:x}", election, lease);
+  return std::format("{}/{:x}", election, lease);
 }
 
 Result<Etcd::Found> Etcd::stand(std::string_view election, std::int64_t lease, std::string_view value) {

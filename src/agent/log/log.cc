@@ -1,12 +1,12 @@
 #include "agent/log/log.h"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <boost/json/serialize.hpp>
 #include <boost/json/string_view.hpp>
 #include <cstdlib>
+#include <format>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -55,13 +55,13 @@ bool are_same_file(int a, int b) {
 bool is_journal(int fd) {
   const char* stream = std::getenv("JOURNAL_STREAM");
   struct stat file {};
-  return stream != nullptr && ::fstat(fd, &file) == 0 && stream == fmt::format("{}:{}", file.st_dev, file.st_ino);
+  return stream != nullptr && ::fstat(fd, &file) == 0 && stream == std::format("{}:{}", file.st_dev, file.st_ino);
 }
 
 // The journal takes syslog's priority from the start of a line, and adds the time itself.
 std::string for_journal(std::string_view record, LogFormat format, LogLevel level) {
   if (format == LogFormat::text) record.remove_prefix(record.find(' ') + 1);
-  return fmt::format("<{}>{}", syslog_severity_of(level), record);
+  return std::format("<{}>{}", syslog_severity_of(level), record);
 }
 
 // Colours the level in a text record.
@@ -113,10 +113,10 @@ bool is_routine(const Notice& notice) {
 
 std::string format_record(LogFormat format, WallTime time, LogLevel level, std::string_view line) {
   if (format == LogFormat::json) {
-    return fmt::format(R"({{"time":"{}","level":"{}","line":{}}})", api::time_text(time), name_of(level),
+    return std::format(R"({{"time":"{}","level":"{}","line":{}}})", api::time_text(time), name_of(level),
                        boost::json::serialize(boost::json::string_view(http::clean_text(line))));
   }
-  return fmt::format("{} {:<7} {}", api::time_text(time), name_of(level), api::printable(line));
+  return std::format("{} {:<7} {}", api::time_text(time), name_of(level), api::printable(line));
 }
 
 void LogFigures::fields(Fields& to) const {

@@ -1,6 +1,5 @@
 #include "agent/log/syslog.h"
 
-#include <fmt/format.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -8,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <ctime>
+#include <format>
 #include <iterator>
 #include <memory>
 #include <utility>
@@ -84,16 +84,16 @@ std::string Syslog::Format::record(LogLevel level, std::string_view line) const 
   ::localtime_r(&now, &local);
   char time[32];
   const std::size_t bytes = std::strftime(time, sizeof time, "%b %e %H:%M:%S", &local);
-  return fmt::format("<{}>{} {}: {}\n", 8 * facility + syslog_severity_of(level), std::string_view(time, bytes),
+  return std::format("<{}>{} {}: {}\n", 8 * facility + syslog_severity_of(level), std::string_view(time, bytes),
                      sender, api::printable(line.substr(0, kSyslogLineBytesMax)));
 }
 
 Syslog::Syslog(int facility, const std::string& tag)
-    : format_{facility, fmt::format("{}[{}]", tag, ::getpid())},
+    : format_{facility, std::format("{}[{}]", tag, ::getpid())},
       writer_([socket = std::make_shared<SyslogSocket>()](std::string_view record) { return socket->send(record); },
               [format = format_](std::uint64_t dropped) {
                 return format.record(LogLevel::warning,
-                                     (dropped == 1 ? "1 line is" : fmt::format("{} lines are", dropped)) +
+                                     (dropped == 1 ? "1 line is" : std::format("{} lines are", dropped)) +
                                          " missing here: syslog was away, or too slow");
               }) {}
 

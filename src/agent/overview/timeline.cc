@@ -1,8 +1,7 @@
 #include "agent/overview/timeline.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <limits>
 #include <map>
 #include <utility>
@@ -93,7 +92,7 @@ std::uint32_t narrowed(std::uint64_t value) {
 
 Timeline::Timeline(WallTime started)
     : started_(started),
-      run_(fmt::format("{:x}-", ms_of(started.time_since_epoch()))),
+      run_(std::format("{:x}-", ms_of(started.time_since_epoch()))),
       complete_since_(started),
       categories_{Category{kMemberNoticeBytesMax}, Category{kOtherNoticeBytesMax}} {}
 

@@ -1,9 +1,8 @@
 #include "cli/file/client.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cstdlib>
+#include <format>
 
 #include "base/duration_text.h"
 #include "base/size_text.h"
@@ -118,7 +117,7 @@ Result<void> fetch_contents(const ApiClient& client, const api::FileInfo& file,
 }
 
 api::FileInfo announced_file(const std::string& name, const services::files::Record& record) {
-  return {name, record.contents.size, fmt::format("{:03o}", record.mode), services::files::to_hex(record.sha256),
+  return {name, record.contents.size, std::format("{:03o}", record.mode), services::files::to_hex(record.sha256),
           services::files::to_hex(record.contents.id)};
 }
 

@@ -1,10 +1,10 @@
 #include "cli/kv/difference.h"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 
 #include <algorithm>
 #include <boost/json/value.hpp>
+#include <format>
 #include <span>
 #include <sstream>
 
@@ -73,7 +73,7 @@ std::string changed_lines(const ChangedFile& file, const Terminal& terminal) {
   std::string text;
   const auto show = [&](LineSpan lines, std::size_t& at, std::size_t count, char sign, Style style) {
     for (; count > 0; --count, ++at)
-      text += terminal.paint(style, fmt::format("  {:>5} {} {}", at + 1, sign, printable(lines[at]))) + "\n";
+      text += terminal.paint(style, std::format("  {:>5} {} {}", at + 1, sign, printable(lines[at]))) + "\n";
     at = std::min(at + 1, lines.size());  // past the common line
   };
   for (std::size_t old_at = 0, new_at = 0; old_at < before.size() || new_at < after.size();) {
@@ -91,10 +91,10 @@ std::string difference_text(const Files& before, const Files& after, DifferenceD
                             const Terminal& terminal) {
   std::string text;
   for (const ChangedFile& file : changed_files(before, after)) {
-    text += fmt::format("{:<8} {}", file.verb(), printable(file.path));
+    text += std::format("{:<8} {}", file.verb(), printable(file.path));
     if (file.after != nullptr && file.old_mode != file.new_mode) {
-      text += file.before == nullptr ? fmt::format("  (mode {:o})", file.new_mode)
-                                     : fmt::format("  (mode {:o}, was {:o})", file.new_mode, file.old_mode);
+      text += file.before == nullptr ? std::format("  (mode {:o})", file.new_mode)
+                                     : std::format("  (mode {:o}, was {:o})", file.new_mode, file.old_mode);
     }
     text += "\n" + (detail == DifferenceDetail::lines ? changed_lines(file, terminal) : "");
   }

@@ -1,8 +1,8 @@
 // `hearsay snapshot restore`: carries out what cli/snapshot/plan decides.
-#include <fmt/format.h>
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <boost/json/value.hpp>
+#include <format>
 #include <set>
 #include <thread>
 
@@ -216,7 +216,7 @@ void print_restore(const RestorePlan& plan, std::size_t files, const RestoreOpti
   }
   const auto show = [&](const char* verb, const std::vector<std::string>& keys) {
     const std::vector<std::string> lines = options.dry_run || keys.empty() ? keys : std::vector{base::listed(keys)};
-    for (const std::string& line : lines) terminal.out(fmt::format("{:<10}{}\n", verb, printable(line)));
+    for (const std::string& line : lines) terminal.out(std::format("{:<10}{}\n", verb, printable(line)));
   };
   show("added", plan.added);
   show("replaced", plan.replaced);

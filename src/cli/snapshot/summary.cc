@@ -1,6 +1,6 @@
 #include "cli/snapshot/summary.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include <boost/json/value.hpp>
 
@@ -59,12 +59,12 @@ std::string snapshot_text(const Snapshot& snapshot, const Terminal& terminal) {
   const KeyCounts counts(snapshot.store);
   std::string text;
   const auto add = [&](const char* name, const std::string& value, Style style = Style::plain) {
-    text += fmt::format("{:<10}{}\n", name, terminal.paint(style, printable(value)));
+    text += std::format("{:<10}{}\n", name, terminal.paint(style, printable(value)));
   };
   add("saved", second_of(snapshot.saved_at) + " UTC");
-  add("keys", fmt::format("{} ({} signed, {} with flags, {} with siblings, {} with a time to live)", counts.keys,
+  add("keys", std::format("{} ({} signed, {} with flags, {} with siblings, {} with a time to live)", counts.keys,
                           counts.with_signature, counts.with_flags, counts.with_siblings, counts.with_ttl));
-  add("files", fmt::format("{} ({}, including their last good versions)", counts.files,
+  add("files", std::format("{} ({}, including their last good versions)", counts.files,
                            base::size_text(snapshot.all_content_bytes())));
   for (const SavedRollout& rollout : rollouts_in(snapshot.store)) add("rollout", saved_rollout_text(rollout));
   if (const auto missing = files_missing_in(snapshot); !missing.empty())

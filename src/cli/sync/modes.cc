@@ -1,6 +1,6 @@
 #include "cli/sync/modes.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/words.h"
 
@@ -10,7 +10,7 @@ constexpr std::string_view kModesHead = "hearsay-modes 1\n";
 
 std::string encode_modes(const ModeList& modes) {
   std::string text(kModesHead);
-  for (const auto& [name, mode] : modes) text += fmt::format("{:03o} {}\n", mode, name);
+  for (const auto& [name, mode] : modes) text += std::format("{:03o} {}\n", mode, name);
   return text;
 }
 

@@ -1,6 +1,6 @@
 # A project that fetches hearsay by its URL, and installs a library of its own that links it. by_url_test.py builds it,
 # with the packages of the program out of reach.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(by_url LANGUAGES C CXX)
 
 include(FetchContent)

@@ -1,5 +1,5 @@
 # Uses the library that the project above has installed and exported.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(downstream LANGUAGES CXX)
 
 find_package(hearsay REQUIRED)
