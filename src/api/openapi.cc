@@ -1,5 +1,6 @@
 #include "api/openapi.h"
 
+#include <algorithm>
 #include <sstream>
 
 #include "api/routes.h"
@@ -111,7 +112,7 @@ class OpenApiWriter {
     json::array named;
     for (const StreamEvent& event : events) {
       const json::value event_schema = schema(*event.data);
-      if (std::find(data.begin(), data.end(), event_schema) == data.end()) data.push_back(event_schema);
+      if (!std::ranges::contains(data, event_schema)) data.push_back(event_schema);
       named.push_back(json::object{{"event", event.name}, {"schema", event_schema}});
     }
     return {{"schema", json::object{{"anyOf", data}}}, {"x-events", named}};

@@ -16,10 +16,8 @@ template <class T>
 T load_big(const std::uint8_t* from) {
   T value = 0;
   std::memcpy(&value, from, sizeof(T));
-  if constexpr (std::endian::native == std::endian::big || sizeof(T) == 1) return value;
-  if constexpr (sizeof(T) == 2) return __builtin_bswap16(value);
-  if constexpr (sizeof(T) == 4) return __builtin_bswap32(value);
-  if constexpr (sizeof(T) == 8) return __builtin_bswap64(value);
+  if constexpr (std::endian::native == std::endian::big) return value;
+  return std::byteswap(value);
 }
 
 // Writes the lowest `width` bytes of a number, big-endian. REQUIRES: space for 8 bytes; it overwrites them all.

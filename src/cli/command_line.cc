@@ -33,19 +33,18 @@ Flag flag_of(const CLI::App& command, std::string_view word) {
   return flag;
 }
 
-bool may_be_empty(const CLI::Option& option) { return option.get_description().find("\"\"") != std::string::npos; }
+bool may_be_empty(const CLI::Option& option) { return option.get_description().contains("\"\""); }
 
 // `--tag role=web,dc=eu` is one tag, because a value may contain a comma. Empty: there is no doubt.
 std::string_view doubt_about_value(const CLI::Option& option, std::string_view value) {
   const std::string type = option.get_type_name();
-  const bool splits = option.get_delimiter() != '\0' || type.find(',') != std::string::npos;
-  if (type.starts_with("KEY=") && !splits)
-    return value.find("={") == std::string_view::npos ? settings::doubt_about_pair(value) : "";
+  const bool splits = option.get_delimiter() != '\0' || type.contains(',');
+  if (type.starts_with("KEY=") && !splits) return value.contains("={") ? "" : settings::doubt_about_pair(value);
   const std::size_t separator = value.find_first_of(splits ? "; " : ",;");
   if (separator == std::string_view::npos) return {};
-  const bool is_several = type == "URL" ? value.find("://", separator) != std::string_view::npos
-                                        : (type == "TAG" || type == "KEY" || type == "KEY[,KEY]") &&
-                                              value.find('=') == std::string_view::npos;
+  const bool is_several = type == "URL"
+                              ? value.find("://", separator) != std::string_view::npos
+                              : (type == "TAG" || type == "KEY" || type == "KEY[,KEY]") && !value.contains('=');
   return is_several ? "is one entry, including its comma, semicolon or space" : "";
 }
 

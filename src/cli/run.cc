@@ -37,8 +37,7 @@ const CLI::App* innermost(const CLI::App& app) {
 // Quotes an argument for a shell.
 std::string shell_quoted(std::string_view word) {
   const auto plain = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
-           std::string_view("-_./:@=+,%").find(c) != std::string_view::npos;
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("-_./:@=+,%").contains(c);
   };
   if (!word.empty() && std::ranges::all_of(word, plain)) return std::string(word);
   std::string text = "'";

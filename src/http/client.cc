@@ -129,7 +129,7 @@ Result<Endpoint> parse_endpoint(std::string_view text, std::uint16_t default_por
 
 std::string to_string(const Endpoint& endpoint) {
   if (endpoint.host.empty()) return "unix:" + endpoint.path;
-  const bool v6 = endpoint.host.find(':') != std::string::npos;
+  const bool v6 = endpoint.host.contains(':');
   return (v6 ? "[" + endpoint.host + "]" : endpoint.host) + ":" + std::to_string(endpoint.port);
 }
 

@@ -9,7 +9,7 @@ namespace {
 
 // What to do with a file in which OpenSSL finds no certificate, or no key.
 std::string cure_for_pem(std::string_view text, bool wants_key) {
-  const auto has = [&](std::string_view part) { return text.find(part) != std::string_view::npos; };
+  const auto has = [&](std::string_view part) { return text.contains(part); };
   if (text.empty()) return "it is empty: copy it again";
   if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) return "it is in UTF-16: save it as UTF-8";
   if (text.starts_with("LS0tLS1CRUdJTi")) return "it is PEM in base64: decode it with `base64 -d`";

@@ -35,7 +35,7 @@ boost::system::error_code feed(Parser& parser, std::string& input) {
 // that line for another field.
 bool has_folded_line(std::string_view input) {
   const std::string_view head = input.substr(0, input.find("\r\n\r\n"));
-  return head.find("\r\n ") != std::string_view::npos || head.find("\r\n\t") != std::string_view::npos;
+  return head.contains("\r\n ") || head.contains("\r\n\t");
 }
 
 ParseError to_parse_error(const boost::system::error_code& error, const ParserLimits& limits) {

@@ -27,7 +27,7 @@ std::string encode_request(std::string_view method, std::string_view target, con
 std::string host_field(std::string_view host, std::uint16_t port) {
   // An IPv6 zone (fe80::1%eth0) is valid only on this machine (RFC 6874).
   std::string name(host.substr(0, host.find('%')));
-  if (name.find(':') != std::string::npos) name = "[" + name + "]";
+  if (name.contains(':')) name = "[" + name + "]";
   return port == 0 ? name : name + ":" + std::to_string(port);
 }
 

@@ -152,7 +152,7 @@ bool Keeper::on_notice(Time now, const Notice& notice) {
   if (const auto* change = notice.as<MemberChange>()) {
     const std::string& name = change->member.name;
     if (change->what == MemberChange::What::left || change->what == MemberChange::What::forgotten) {
-      if (std::ranges::find(saved_.peers, name, &SavedPeer::name) != saved_.peers.end()) gone_.insert(name);
+      if (std::ranges::contains(saved_.peers, name, &SavedPeer::name)) gone_.insert(name);
     } else {
       gone_.erase(name);
     }

@@ -24,7 +24,7 @@ SavedKeys with_keys(const std::optional<SavedKeys>& before, const std::vector<By
 }
 
 bool was_removed(const SavedKeys& saved, ByteView key) {
-  return std::ranges::find(saved.removed, key_fingerprint(key)) != saved.removed.end();
+  return std::ranges::contains(saved.removed, key_fingerprint(key));
 }
 
 std::vector<Bytes> keys_at_start(const SavedKeys& saved, const std::vector<Bytes>& configured) {

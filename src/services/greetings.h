@@ -23,7 +23,7 @@ class Greetings {
   void welcome(const component::Context& context, base::Rng& rng, MemberId member) {
     if (context.members.is_self(member) || context.members.is_far(member) || newcomers_.size() >= kGreetedMax)
       return;
-    if (std::ranges::find(newcomers_, member, &Newcomer::member) != newcomers_.end()) return;
+    if (std::ranges::contains(newcomers_, member, &Newcomer::member)) return;
     const bool all_know = component::speaks_hearsay(context, member);
     if (all_know && rng.bounded(std::max<std::size_t>(context.members.near_up(), 1)) >= kGreeters) return;
     newcomers_.push_back({member, context.after(kGreetingProbes * context.config.swim.probe_interval)});

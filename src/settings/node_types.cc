@@ -64,7 +64,7 @@ struct RuleForm {
     if (rule.tag.empty() && find_key(table, "tag") != nullptr)
       return ValueError{"\"" + tag + "\" is not of the form key=value", "write for example team=db*"};
     for (const std::string& pattern : {rule.name, tag}) {
-      if (pattern.find_first_of(",;| [{!^$") != std::string::npos || pattern.find("==") != std::string::npos)
+      if (pattern.find_first_of(",;| [{!^$") != std::string::npos || pattern.contains("=="))
         in.warn("in " + toml_text(pattern) +
                 ", everything but * and ? stands for itself, even spaces; for a list or a negation, write several "
                 "rules");

@@ -104,7 +104,7 @@ Read read_size(const Value& value, std::uint64_t& to) {
                       "say it in bytes, with a capital B: 100 Mbit are \"12.5MB\""};
   const auto size = base::parse_size(word);
   // Without a unit, "1.000" may mean a thousand.
-  if (!size || (*size < 1000 && word.find('.') != std::string::npos && base::to_number<double>(word)))
+  if (!size || (*size < 1000 && word.contains('.') && base::to_number<double>(word)))
     return not_a(value, "a number of bytes, such as 1000000, \"50MB\" or \"2GiB\"");
   to = *size;
   return std::nullopt;
@@ -147,7 +147,7 @@ Read read_text(const Input& in, std::string& to) {
   if (parse_written(to))
     in.warn(in.given.key + " is one string, including its brackets; it cannot be a list or a table");
   if (has_variable(to)) in.warn(in.given.key + " is taken literally: variables are not expanded");
-  if (to.find(" # ") != std::string::npos) in.warn(in.given.key + " is taken literally: # begins no comment");
+  if (to.contains(" # ")) in.warn(in.given.key + " is taken literally: # begins no comment");
   return std::nullopt;
 }
 
@@ -184,8 +184,7 @@ std::string_view doubt_about_pair(std::string_view pair) {
   // A key in base64 ends with '=', and is no pair.
   for (const std::string& part :
        base::split_at(value.substr(std::min(value.find_first_of(",; \n"), value.size())), ",; \n")) {
-    if (part.find('=') != std::string::npos && !part.ends_with('='))
-      return "is one entry, including its comma, semicolon or space";
+    if (part.contains('=') && !part.ends_with('=')) return "is one entry, including its comma, semicolon or space";
   }
   const bool is_wrapped =
       base::trim(key) != key || key.find_first_of("\"'") != std::string_view::npos || base::unquote(value) != value;

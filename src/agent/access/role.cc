@@ -40,7 +40,7 @@ Result<Scope> parse_scope(std::string_view text, Mode mode) {
   if (colon + 1 >= text.size()) return wrong("has no name", "for all of them, write \"" + word + ":*\"");
   std::string& name = scope.name;
   name = scope.resource == Resource::service ? service_key(text.substr(colon + 1)) : text.substr(colon + 1);
-  if (name.starts_with(' ') || name.ends_with(' ') || name.find(',') != std::string::npos)
+  if (name.starts_with(' ') || name.ends_with(' ') || name.contains(','))
     return wrong("has a comma, or a space around its name", R"(write a list such as ["service:web", "kv:app/*"])");
   if (name.ends_with('*')) {
     name.pop_back();

@@ -78,7 +78,7 @@ std::optional<std::string> note_on_query_tag(std::span<const Member> members, st
   const std::string filter = std::string(key) + "=" + std::string(expression);
   if (std::ranges::none_of(values, [&](std::string_view value) { return regular->found_in(value); }))
     return "no member that is up matches " + filter + "; there are: " + some_of(values);
-  if (expression.find(".*") != std::string_view::npos) return std::nullopt;  // it is meant as an expression
+  if (expression.contains(".*")) return std::nullopt;  // it is meant as an expression
   std::erase_if(values, [&](std::string_view value) { return !regular->found_in(value) || pattern->takes(value); });
   if (values.empty()) return std::nullopt;
   return filter + " is a regular expression in a query, and also matches " + some_of(values) +

@@ -56,7 +56,7 @@ std::vector<api::ClusterKey> keys_view(const std::vector<KeyAnswer>& answers) {
   for (const auto& [key, usage] : keys) {
     out.push_back({key, fingerprint_of(key), usage.holders.size(), usage.encrypts_for, usage.holders});
     for (const KeyAnswer& answer : answers) {
-      if (answer.result == KeyAnswer::Result::done && std::ranges::find(answer.keys, key) == answer.keys.end())
+      if (answer.result == KeyAnswer::Result::done && !std::ranges::contains(answer.keys, key))
         out.back().lacking.push_back(answer.member);
     }
   }
@@ -67,7 +67,7 @@ std::vector<api::ClusterKey> keys_view(const std::vector<KeyAnswer>& answers) {
 std::vector<api::AbsentMember> absent_view(const std::vector<KeyAnswer>& answers, const Known& known) {
   std::vector<api::AbsentMember> absent;
   const auto add = [&](const std::string& name, const Address& address, const char* status) {
-    if (std::ranges::find(answers, name, &KeyAnswer::member) == answers.end())
+    if (!std::ranges::contains(answers, name, &KeyAnswer::member))
       absent.push_back({name, to_string(address), status});
   };
   for (const Member& member : *known.members) {

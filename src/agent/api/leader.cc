@@ -69,7 +69,7 @@ void redirect_to_leader(Cluster& cluster, const http::Request& request, const An
       return reply->respond(std::move(response));
     }
     const bool is_web = leader.address.starts_with("http://") || leader.address.starts_with("https://");
-    if (!is_web && leader.address.find("://") != std::string::npos) {
+    if (!is_web && leader.address.contains("://")) {
       return reply.fail({Errc::wrong_state,
                          "the leader of " + name + " is at " + leader.address + ", which is not a web address",
                          "ask /v1/leader/" + name + " where it is"});
@@ -84,7 +84,7 @@ void redirect_to_leader(Cluster& cluster, const http::Request& request, const An
 }
 
 void announce_leader(Cluster& cluster, const api::LeaderClaim& request, const ReplyWith<api::Leader>& reply) {
-  if (request.name.find('/') != std::string::npos) return reply.fail(nobody(request.name));
+  if (request.name.contains('/')) return reply.fail(nobody(request.name));
   TakeLead lead;
   lead.name = request.name;
   lead.address = request.address;
@@ -94,7 +94,7 @@ void announce_leader(Cluster& cluster, const api::LeaderClaim& request, const Re
 }
 
 void resign_leader(Cluster& cluster, const api::Resignation& request, const ReplyWith<api::Resigned>& reply) {
-  if (request.name.find('/') != std::string::npos) return reply.fail(nobody(request.name));
+  if (request.name.contains('/')) return reply.fail(nobody(request.name));
   cluster.ask(StepDown{request.name, request.epoch}, reply.with([](const auto&) { return api::Resigned{true}; }));
 }
 

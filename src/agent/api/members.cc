@@ -47,7 +47,7 @@ std::vector<std::string> notes_on_filter(const Filter& filter, const std::vector
     for (const auto& [key, pattern] : filter.tags) add(note_on_tag(members, key, pattern.text()));
     if (notes.empty() && filter.tags.size() + (filter.name ? 1 : 0) > 1) add("no member passes all these filters");
   }
-  if (std::ranges::find(filter.statuses, "alive") == filter.statuses.end()) return notes;
+  if (!std::ranges::contains(filter.statuses, "alive")) return notes;
   std::vector<std::string_view> restarting;
   for (const Member& member : members) {
     if (member.excuse && member.excuse->restarts && !filter.takes_status(member) && filter.takes_facts(member))

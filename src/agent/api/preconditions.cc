@@ -18,8 +18,7 @@ bool check_preconditions(const api::Preconditions& only_if, std::string_view nam
   }
   const std::string wanted = tag_of(only_if.if_match.value_or(""));
   // Of the list "1", "2", tag_of has removed only the outer quotes.
-  const bool is_listed =
-      version && !version->empty() && ('"' + wanted + '"').find('"' + *version + '"') != std::string::npos;
+  const bool is_listed = version && !version->empty() && ('"' + wanted + '"').contains('"' + *version + '"');
   if (wanted.empty() ? !version : version && (wanted == "*" || is_listed)) return true;
   const std::string found = !version           ? " does not exist"
                             : version->empty() ? " exists"

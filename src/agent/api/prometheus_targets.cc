@@ -39,7 +39,7 @@ api::PrometheusTarget instance_target(const FoundInstance& instance) {
               {"__meta_hearsay_tags", tags}};
   put_labels("__meta_hearsay_meta_", instance.meta, labels);
   const std::string host = instance.host();
-  const bool is_ip_6 = host.find(':') != std::string::npos;
+  const bool is_ip_6 = host.contains(':');
   return api::PrometheusTarget{{(is_ip_6 ? "[" + host + "]" : host) + ":" + std::to_string(instance.port)},
                                std::move(labels)};
 }

@@ -42,8 +42,7 @@ class RingRoutes {
                            "`hearsay ring status` lists the members and their weights"});
       }
       const auto is_among = [](const auto& members, const auto& member) {
-        return std::ranges::find(members, member->name, [](const auto& listed) { return listed->name; }) !=
-               members.end();
+        return std::ranges::contains(members, member->name, [](const auto& listed) { return listed->name; });
       };
       // Each owner that is not a home owner replaces a home owner that has failed.
       auto absent = home.begin();

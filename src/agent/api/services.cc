@@ -139,7 +139,7 @@ std::shared_ptr<const std::vector<FoundInstance>> instances_of(const Cluster& cl
 
 bool is_wanted(const FindInstances& find, const FoundInstance& instance) {
   return instance.overall() <= find.worst && std::ranges::all_of(find.tags, [&](const std::string& tag) {
-           return std::ranges::find(instance.tags, tag) != instance.tags.end();
+           return std::ranges::contains(instance.tags, tag);
          });
 }
 

@@ -3,6 +3,8 @@
 
 #include <gmock/gmock.h>
 
+#include <algorithm>
+
 #include "agent/log/log.h"
 #include "hearsay/coordinates.h"
 #include "hearsay/state.h"
@@ -48,8 +50,7 @@ class ServicesApiTest : public ApiTest {
     if (const auto* find = std::any_cast<FindInstances>(&question)) {
       std::vector<FoundInstance> out;
       for (const FoundInstance& instance : web_.instances) {
-        const bool tagged =
-            find->tags.empty() || std::ranges::find(instance.tags, find->tags[0]) != instance.tags.end();
+        const bool tagged = find->tags.empty() || std::ranges::contains(instance.tags, find->tags[0]);
         if (find->service == "web" && instance.overall() <= find->worst && tagged) out.push_back(instance);
       }
       std::ranges::stable_sort(out, {}, [&](const auto& instance) { return instance.member != find->near; });

@@ -19,7 +19,7 @@ bool accepts_gzip(const http::Request& request) {
   list.push_back(',');
   static constexpr std::string_view kWeighted = ",gzip;q=";
   const std::size_t at = list.find(kWeighted);
-  if (at == std::string::npos) return list.find(",gzip,") != std::string::npos;
+  if (at == std::string::npos) return list.contains(",gzip,");
   return list[list.find_first_not_of("0.", at + kWeighted.size())] != ',';
 }
 
@@ -47,7 +47,7 @@ http::Response web_page(const http::Request& request) {
                      {"Content-Security-Policy", std::string(files.policy)},
                      {"Cross-Origin-Opener-Policy", "same-origin"},
                      {"Referrer-Policy", "no-referrer"}};
-  if (request.field("if-none-match").value_or("").find(tag) != std::string_view::npos) {
+  if (request.field("if-none-match").value_or("").contains(tag)) {
     response.status = 304;
     return response;
   }

@@ -15,7 +15,7 @@ constexpr int kEnvFoundNothing = 127;
 
 // Programs without a path are looked up as a shell does it. That happens in the new process, because the disk may
 // hang.
-bool has_path(const std::vector<std::string>& run) { return run.front().find('/') != std::string::npos; }
+bool has_path(const std::vector<std::string>& run) { return run.front().contains('/'); }
 std::vector<std::string> with_path(std::vector<std::string> run) {
   if (!has_path(run)) run.insert(run.begin(), "/usr/bin/env");
   return run;
@@ -56,9 +56,8 @@ class CommandAttempt final : public Attempt {
     } else if (ended.signal != 0) {
       text = run_.front() + ": was ended by signal " + std::to_string(ended.signal) + " (" +
              ::strsignal(ended.signal) + ")";
-    } else if (ended.status == kEnvFoundNothing && !has_path(run_) &&
-               ended.last_words.find("env: ") != std::string::npos &&
-               ended.last_words.find(run_.front()) != std::string::npos) {
+    } else if (ended.status == kEnvFoundNothing && !has_path(run_) && ended.last_words.contains("env: ") &&
+               ended.last_words.contains(run_.front())) {
       text = run_.front() + ": the program was not found in the agent's PATH; write its whole path";
     } else if (ended.status != 0) {
       text = run_.front() + ": exit status " + std::to_string(ended.status);

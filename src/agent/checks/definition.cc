@@ -84,13 +84,13 @@ void skip_keys_of_other_kinds(ObjectReader& from, Source source, const CheckDefi
 bool is_web_address(std::string_view text) {
   const bool has_host = (text.starts_with("http://") && text.size() > 7 && text[7] != '/') ||
                         (text.starts_with("https://") && text.size() > 8 && text[8] != '/');
-  return has_host && text.find(' ') == std::string_view::npos;
+  return has_host && !text.contains(' ');
 }
 
 // "HOST:PORT"
 bool is_host_with_port(std::string_view text) {
   const auto place = split_host_port(text, 0);
-  return place && !place->host.empty() && place->port != 0 && text.find(' ') == std::string_view::npos;
+  return place && !place->host.empty() && place->port != 0 && !text.contains(' ');
 }
 
 // Turns "localhost:http" into "localhost:80". Like Go, it knows the ports of the web without /etc/services.
@@ -110,7 +110,7 @@ std::string with_numeric_port(const std::string& target, const char* protocol) {
 bool is_http_token(std::string_view text) {
   return !text.empty() && std::ranges::all_of(text, [](char c) {
     return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-           std::string_view("!#$%&'*+-.^_`|~").find(c) != std::string_view::npos;
+           std::string_view("!#$%&'*+-.^_`|~").contains(c);
   });
 }
 

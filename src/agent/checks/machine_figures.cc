@@ -76,7 +76,7 @@ MemoryFigures read_memory(const std::string& root) {
     if (second == std::string::npos) continue;
     const std::string kinds = "," + line.substr(first + 1, second - first - 1) + ",";
     const bool v2 = kinds == ",,";
-    if (!v2 && kinds.find(",memory,") == std::string::npos) continue;
+    if (!v2 && !kinds.contains(",memory,")) continue;
     std::string path = line.substr(second + 1);
     for (bool more = true; more;) {
       while (path.ends_with('/')) path.pop_back();

@@ -84,7 +84,7 @@ const boost::json::value* ObjectReader::take(Names names) {
 }
 
 const boost::json::value* ObjectReader::find(Names names) {
-  if (std::ranges::find(known_, *names.begin()) == known_.end()) known_.push_back(*names.begin());
+  if (!std::ranges::contains(known_, *names.begin())) known_.push_back(*names.begin());
   return take(names);
 }
 

@@ -68,7 +68,7 @@ bool read_authority(std::string_view authority, Url& url) {
   if (!split || split->port == 0) return false;
   url.port = split->port;
   url.host = split->host;
-  if (url.host.find(':') == std::string::npos) {
+  if (!url.host.contains(':')) {
     url.host = percent_decode_leniently(url.host);
     if (url.host.find_first_of("%:") != std::string::npos) return false;
   } else if (const std::size_t zone = url.host.find("%25");
@@ -96,9 +96,7 @@ std::optional<Url> parts_of(const urls::url& whole) {
 
 }  // namespace
 
-std::string Url::credentials() const {
-  return percent_decode_leniently(user) + (user.find(':') == std::string::npos ? ":" : "");
-}
+std::string Url::credentials() const { return percent_decode_leniently(user) + (user.contains(':') ? "" : ":"); }
 
 std::string Url::authority() const { return http::host_field(host, port == port_of_scheme(tls) ? 0 : port); }
 

@@ -123,8 +123,7 @@ std::vector<std::string> seeds_of(const AgentConfig& config) {
 Origin origin_of(std::string_view place) {
   if (place.starts_with("--")) return Origin::flag;
   // Places in files have a line number.
-  return place.starts_with("HEARSAY_") && place.find(':') == std::string_view::npos ? Origin::environment
-                                                                                    : Origin::file;
+  return place.starts_with("HEARSAY_") && !place.contains(':') ? Origin::environment : Origin::file;
 }
 
 const char* name_of(LogFormat format) { return format == LogFormat::json ? "json" : "text"; }

@@ -24,9 +24,8 @@ constexpr std::string_view kKeysWithVoters[] = {"name",   "address",       "leas
 Read split_etcd(Election& election, const settings::Input& in) {
   std::vector<std::string> texts;
   for (const std::string& text : election.etcd) {
-    for (const std::string& part : text.starts_with("unix:") || text.find('@') != std::string::npos
-                                       ? std::vector{text}
-                                       : settings::split_list(text))
+    for (const std::string& part :
+         text.starts_with("unix:") || text.contains('@') ? std::vector{text} : settings::split_list(text))
       texts.push_back(part);
   }
   static const std::string kCure = "write for example etcd = [\"http://10.0.0.1:2379\"]";
@@ -189,12 +188,12 @@ void check_elections(Loaded& loaded) {
     }
     if (!election.has_voters()) continue;
     const auto& names = election.voters.names;
-    if (config.data_dir.empty() && std::ranges::find(names, config.node.name) != names.end()) {
+    if (config.data_dir.empty() && std::ranges::contains(names, config.node.name)) {
       loaded.errors.push_back({place, "leader",
                                "this agent is a voter of " + election.name + ", and has no disk for its votes",
                                "give it --data-dir; without one it may lead, but not vote"});
     }
-    if (config.node.ephemeral && std::ranges::find(names, config.node.name) != names.end()) {
+    if (config.node.ephemeral && std::ranges::contains(names, config.node.name)) {
       loaded.errors.push_back({place, "leader", "this agent is a voter of " + election.name + ", and is ephemeral",
                                "a voter must return with its votes: remove `ephemeral`, or choose other voters"});
     }

@@ -43,7 +43,7 @@ settings::Value entries_in(const std::string& name, settings::Kind kind, std::st
       std::ranges::copy(entries_of(some, " \t", false), std::back_inserter(pairs));
   }
   for (std::string& pair : pairs) {
-    if (pair.find('=') != std::string::npos) continue;
+    if (pair.contains('=')) continue;
     warnings.push_back(name + " has an entry without '=', which is a key with an empty value; write KEY=VALUE");
     pair += '=';
   }
@@ -53,8 +53,7 @@ settings::Value entries_in(const std::string& name, settings::Kind kind, std::st
 // Kubernetes sets variables for services in all containers. A service with the name "hearsay" gives
 // HEARSAY_PORT=tcp://10.0.0.1:7980.
 bool is_of_kubernetes(std::string_view name, std::string_view value) {
-  return name.find("SERVICE_") != std::string_view::npos || name.find("_TCP") != std::string_view::npos ||
-         name.find("_UDP") != std::string_view::npos || value.find("://") != std::string_view::npos;
+  return name.contains("SERVICE_") || name.contains("_TCP") || name.contains("_UDP") || value.contains("://");
 }
 
 // Suggests the variable that was probably meant; empty: none of ours.

@@ -32,7 +32,7 @@ Read check_names(const Handler& handler) {
     if (handler.of == Handler::Of::event) error = to_value_error(fault_of_event_name(name));
     if (handler.of == Handler::Of::leader) error = to_value_error(fault_of_leader_name(name));
     if (handler.of == Handler::Of::query) error = to_value_error(fault_of_query_name(name));
-    if (handler.of == Handler::Of::member && std::ranges::find(kMemberWords, name) == kMemberWords.end()) {
+    if (handler.of == Handler::Of::member && !std::ranges::contains(kMemberWords, name)) {
       const auto near = base::closest(name, kMemberWords);
       error = ValueError{"\"" + name + "\" is not a member change",
                          near.empty() ? "choose among " + base::in_words(kMemberWords) + ", or \"*\""
@@ -57,7 +57,7 @@ Read check_program(const std::vector<std::string>& run) {
   }
   struct stat status {};
   if (::stat(program.c_str(), &status) != 0) {
-    const bool has_words = program.find(' ') != std::string::npos;
+    const bool has_words = program.contains(' ');
     return ValueError{"there is no program " + program,
                       has_words ? "no shell splits it: write run = [\"PROGRAM\", \"ARGUMENT\"]" : "check the path"};
   }
@@ -89,14 +89,14 @@ void take_serf_spelling(Handler& handler) {
     std::string bare = names[i].substr(before.size());
     const bool is_valid =
         !(handler.of == Handler::Of::event ? fault_of_event_name(bare) : fault_of_query_name(bare));
-    if (is_valid && std::ranges::find(names, bare) == names.end()) names.push_back(std::move(bare));
+    if (is_valid && !std::ranges::contains(names, bare)) names.push_back(std::move(bare));
   }
 }
 
 // What `key = "name"` was probably meant to be; empty: itself.
 std::string meant_by(std::string_view key, const std::string& name) {
   if (name.empty() && key == "from") return "all members, leave it out";
-  if (name.find_first_of(",|;") != std::string::npos || name.find(key == "kv" ? "/ " : " ") != std::string::npos)
+  if (name.find_first_of(",|;") != std::string::npos || name.contains(key == "kv" ? "/ " : " "))
     return "several names, write a list: [\"a\", \"b\"]";
   if (key != "event") return {};
   if (name == "user" || name == "user:*") return "all events, write event = \"*\"";

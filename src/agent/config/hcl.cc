@@ -152,8 +152,7 @@ class HclParser {
     const bool is_octal = !is_hex && word.size() > 1 && word.front() == '0';
     const char* const last = word.data() + word.size();
     // Other settings of Consul's agent, such as its rate limits, have fractions.
-    if (double fraction = 0;
-        word.find('.') != std::string_view::npos && std::from_chars(word.data(), last, fraction).ptr == last)
+    if (double fraction = 0; word.contains('.') && std::from_chars(word.data(), last, fraction).ptr == last)
       return json::value(fraction);
     std::int64_t number = 0;
     const auto [end, error] = std::from_chars(word.data() + (is_hex ? 2 : 0), last, number,
@@ -228,7 +227,7 @@ class HclParser {
 }  // namespace
 
 Result<json::value> parse_hcl(std::string_view text, std::vector<std::string>* warnings) {
-  if (disk::clean_text(text) != text || text.find('\0') != std::string_view::npos)
+  if (disk::clean_text(text) != text || text.contains('\0'))
     return fail(Errc::invalid_argument, "the file is in another encoding, such as UTF-16", "save it as UTF-8");
   // A file that a release could read keeps its meaning.
   std::vector<std::string> doubts;

@@ -41,8 +41,7 @@ bool has_own_secret(std::string_view text, const AgentConfig& config) {
     return is_created_token(text) || role.token_hashes.contains(hash);
   };
   return has_one_of(config.node.crypto.keys, text) || std::ranges::any_of(config.roles, is_of_role) ||
-         config.access.is_token(text) ||
-         (auth.size() >= kDistinctAuthBytesMin && text.find(auth) != std::string_view::npos);
+         config.access.is_token(text) || (auth.size() >= kDistinctAuthBytesMin && text.contains(auth));
 }
 
 bool looks_like_key(std::string_view text) {

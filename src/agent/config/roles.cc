@@ -108,7 +108,7 @@ struct RoleForm {
     };
     if (role.name.empty() || !std::ranges::all_of(role.name, is_allowed))
       return ValueError{"it needs a name of letters, digits, - and _", "write for example name = \"web\""};
-    if (std::ranges::find(roles, role.name, &Role::name) != roles.end())
+    if (std::ranges::contains(roles, role.name, &Role::name))
       return ValueError{"there is a role " + role.name + " already", "merge the two, or rename one"};
     if (read.empty() && write.empty())
       return ValueError{"it allows nothing", "add for example write = [\"service:web\"]"};

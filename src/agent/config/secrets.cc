@@ -39,7 +39,7 @@ std::string public_shell_line(std::string_view line) {
   for (std::size_t at = 0; (at = line.find_first_not_of(kBlanks, at)) != std::string_view::npos;) {
     const std::size_t end = std::min(line.find_first_of(kBlanks, at), line.size());
     const std::string_view word = line.substr(at, end - at);
-    if (word.find('=') != std::string_view::npos) return std::string(line.substr(0, at)) + kHiddenText;
+    if (word.contains('=')) return std::string(line.substr(0, at)) + kHiddenText;
     const bool is_program = word != "exec" && !word.starts_with('>') && !word.starts_with("2>");
     if (is_program && end < line.size()) return std::string(line.substr(0, end)) + " " + kHiddenText;
     at = end;
@@ -53,7 +53,7 @@ void Secrets::remember(std::string_view secret) {
   const auto keep = [this](std::string_view text) {
     if (text.size() >= kSecretBytesMin) known_.emplace(text);
   };
-  const bool is_sentence = secret.find(' ') != std::string_view::npos && is_ordinary(secret);
+  const bool is_sentence = secret.contains(' ') && is_ordinary(secret);
   if (!secret.starts_with('/') && !is_sentence) keep(secret);
   for (std::size_t at = 0; (at = secret.find_first_not_of(kBetweenWords, at)) != std::string_view::npos;) {
     const std::size_t end = std::min(secret.find_first_of(kBetweenWords, at), secret.size());

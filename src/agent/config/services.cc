@@ -55,7 +55,7 @@ settings::Read read_services(const settings::Input& in, std::vector<ServiceDefin
     for (const std::string& doubt : doubts_about_service(parsed->get_object()))
       in.warn("service " + toml_text(id) + ": " + doubt);
     for (const CheckDefinition& check : service->checks) {
-      if (check.run.size() == 1 && check.run.front().find(' ') != std::string::npos)
+      if (check.run.size() == 1 && check.run.front().contains(' '))
         in.warn("service " + toml_text(id) + R"(: no shell splits "run"; write run = ["PROGRAM", "ARGUMENT"])");
     }
     services.push_back(*std::move(service));

@@ -164,7 +164,7 @@ class FilterParser {
   }
 
   void step() {
-    while (at_ < text_.size() && std::string_view(" \t\r\n").find(text_[at_]) != std::string_view::npos) ++at_;
+    while (at_ < text_.size() && std::string_view(" \t\r\n").contains(text_[at_])) ++at_;
     token_ = {};
     token_.at = at_;
     if (at_ == text_.size()) return;
@@ -301,7 +301,7 @@ Result<bool> Filter::compare(const Term& term, const json::value& found) {
       }
       return wrong("cannot be compared with ==: use \"in\" or \"is empty\"");
     case Term::Kind::contains:
-      if (found.is_string()) return text_in(found).find(term.value) != std::string_view::npos;
+      if (found.is_string()) return text_in(found).contains(term.value);
       if (found.is_object()) return found.get_object().contains(value);
       if (found.is_array()) {
         const auto& entries = found.get_array();

@@ -1,8 +1,8 @@
 #include "agent/consul/objects.h"
 
 #include <algorithm>
-#include <format>
 #include <boost/json/array.hpp>
+#include <format>
 
 #include "agent/checks/consul_names.h"
 #include "base/hex.h"

@@ -82,7 +82,7 @@ std::string name_of_holder(Address there) {
       config != nullptr && config->is_object() ? config->get_object().if_contains("Version") : nullptr;
   if (version != nullptr && version->is_string()) {
     const std::string text(version->get_string().data(), version->get_string().size());
-    if (text.find("hearsay") != std::string::npos) return "another hearsay agent";
+    if (text.contains("hearsay")) return "another hearsay agent";
     return "a Consul agent (version " + http::clean_text(text.substr(0, 40)) + ")";
   }
   const bool is_consul =
@@ -189,8 +189,7 @@ Result<void> Server::Impl::open() {
   of_server.larger_body = [weak](const http::Request& head, const Access::FindUser& find_user) -> std::size_t {
     const auto self = weak.lock();
     if (!self || head.method != "PUT") return 0;
-    const Need need = need_for_some(
-        Mode::write, head.target.find("/kv/") != std::string::npos ? Resource::kv : Resource::service);
+    const Need need = need_for_some(Mode::write, head.target.contains("/kv/") ? Resource::kv : Resource::service);
     const auto is_permitted = [&](const http::Request& credential) {
       return !self->access.refuses({need}, credential, find_user);
     };

@@ -18,7 +18,7 @@ bool is_up(const Member& member) { return member.status == Status::alive || memb
 }  // namespace
 
 void ClusterDirectory::DottedNames::count(const std::string& group, const std::string& name, bool adds) {
-  if (name.find('.') == std::string::npos) return;
+  if (!name.contains('.')) return;
   std::pair entry(group, std::string(name.rbegin(), name.rend()));
   if (adds) {
     names_.insert(std::move(entry));
@@ -192,7 +192,7 @@ std::vector<const DnsMember*> ClusterDirectory::some_members(std::size_t others)
   // Few members are down, so a few attempts find enough, and the cost does not depend on the size of the cluster.
   for (std::size_t attempts = 8 * others; attempts > 0 && others > 0 && !all_.empty(); --attempts) {
     const DnsMember* other = &all_[rng_.bounded(all_.size())]->member;
-    if (!is_up(*other) || std::ranges::find(some, other) != some.end()) continue;
+    if (!is_up(*other) || std::ranges::contains(some, other)) continue;
     some.push_back(other);
     --others;
   }

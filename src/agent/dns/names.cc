@@ -146,8 +146,8 @@ DnsLookup read_dns_name(std::string_view name, const DnsZone& zone) {
 }
 
 std::string_view dns_label_of(std::string_view datacenter) {
-  const bool is_label = dns::is_host_name(datacenter) && datacenter.size() <= dns::kLabelBytesMax &&
-                        datacenter.find('.') == std::string_view::npos;
+  const bool is_label =
+      dns::is_host_name(datacenter) && datacenter.size() <= dns::kLabelBytesMax && !datacenter.contains('.');
   return is_label && !is_kind_label(datacenter) ? datacenter : std::string_view();
 }
 

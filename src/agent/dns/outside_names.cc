@@ -22,7 +22,7 @@ constexpr std::size_t kOutsideWaitingMax = 1024;
 Resolved look_up_instance(const std::string& absolute_name, std::uint16_t port, bool v4, bool v6) {
   // A dot at the end would turn the search domains off, but /etc/hosts as well.
   const std::string name = absolute_name.substr(0, absolute_name.find_last_not_of('.') + 1);
-  if (name.find('.') == std::string::npos) return net::Resolver::system_lookup(name, port, v4, v6);
+  if (!name.contains('.')) return net::Resolver::system_lookup(name, port, v4, v6);
   ::res_init();
   const auto options = _res.options;  // of this thread alone
   _res.options &= ~static_cast<unsigned long>(RES_DNSRCH | RES_DEFNAMES);

@@ -32,7 +32,7 @@ bool wants(const Handler& handler, Handler::Of of, std::string_view name, std::s
 
 // "*" means only the changes that Serf has, so that Serf's scripts get nothing unexpected.
 bool wants_member(const Handler& handler, std::string_view word, std::string_view name) {
-  if (word == "restarted" && std::ranges::find(handler.names, word) == handler.names.end()) return false;
+  if (word == "restarted" && !std::ranges::contains(handler.names, word)) return false;
   return wants(handler, Handler::Of::member, word, name);
 }
 

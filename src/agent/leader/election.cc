@@ -16,7 +16,7 @@ const char* name_of(Election::Stand stand) {
 
 std::string address_of(const Election& election, const Address& here) {
   if (!election.address.empty() && election.address.front() != ':') return election.address;
-  const bool v6 = ip_to_string(here).find(':') != std::string::npos;
+  const bool v6 = ip_to_string(here).contains(':');
   const bool bare = election.address.empty();
   return v6 && !bare ? "[" + ip_to_string(here) + "]" + election.address : ip_to_string(here) + election.address;
 }

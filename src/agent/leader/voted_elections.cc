@@ -131,7 +131,7 @@ void VotedElections::log_warnings(Entry& entry, const std::vector<std::string>& 
   if (entry.looks < kLooksUnlogged) return;
   const std::string head = "leader " + entry.election.name + ": ";
   for (const std::string& warning : warnings) {
-    if (std::ranges::find(entry.logged, warning) == entry.logged.end()) log_.warning(head + warning);
+    if (!std::ranges::contains(entry.logged, warning)) log_.warning(head + warning);
   }
   if (warnings.empty() && !entry.logged.empty()) log_.info(head + "all is well again");
   entry.logged = warnings;

@@ -36,9 +36,9 @@ Result<Cidr> parse_cidr(std::string_view text) {
   const std::string cure = "write a network such as \"10.0.0.0/8\" or \"2001:db8::/32\", or one address";
   const std::size_t slash = text.find('/');
   const std::string_view ip = text.substr(0, slash);
-  const bool v6_text = ip.find("::") != std::string_view::npos || std::ranges::count(ip, ':') > 1;
+  const bool v6_text = ip.contains("::") || std::ranges::count(ip, ':') > 1;
   const auto address = parse_address(ip, 0);
-  if (!address || address->port != 0 || address->scope != 0 || ip.find('[') != std::string_view::npos) {
+  if (!address || address->port != 0 || address->scope != 0 || ip.contains('[')) {
     return fail(Errc::invalid_argument, quoted + " is not a network", cure);
   }
   Cidr cidr{*address, static_cast<std::uint8_t>(address->ip_bytes * 8)};

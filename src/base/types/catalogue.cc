@@ -30,9 +30,7 @@ bool is_machine(std::string_view text) {
   if (const auto ip = parse_address(text.substr(0, text.find('%'))))
     return ip->is_unspecified() || ip->is_unicast();
   if (text.ends_with('.')) text.remove_suffix(1);
-  if (text.starts_with('.') || text.find("..") != std::string_view::npos ||
-      text.find(':') != std::string_view::npos)
-    return false;
+  if (text.starts_with('.') || text.contains("..") || text.contains(':')) return false;
   // The last label of a host name is never a number (RFC 3696, section 2), so "10.0.0.256" is a mistake.
   return text.substr(text.rfind('.') + 1).find_first_not_of("0123456789") != std::string_view::npos;
 }

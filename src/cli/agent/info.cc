@@ -232,7 +232,7 @@ void show_warnings(const api::NodeFigures& node, Terminal& terminal) {
 // Prints what was dropped or failed, or all counters.
 void show_counters(const api::Info& info, bool all, Terminal& terminal) {
   const auto is_loss = [](std::string_view name) {
-    return name.substr(0, 8) == "dropped_" || name.find("failures") != std::string_view::npos;
+    return name.substr(0, 8) == "dropped_" || name.contains("failures");
   };
   Table counters({});
   bool any = false;

@@ -24,7 +24,7 @@ constexpr const char* kOlderAgentCure = "the agent is older than this command: `
 Result<std::string> read_token_file(const std::string& path) {
   const auto text = disk::read_text_file(path);
   if (!text) return text;
-  if (text->find('\0') != std::string::npos)
+  if (text->contains('\0'))
     return fail(Errc::invalid_argument, path + " holds no token", "if it is in UTF-16, save it as UTF-8");
   return text->substr(0, text->find_first_of("\r\n"));
 }

@@ -43,7 +43,7 @@ std::string said(const api::QueryReply& reply) {
   std::string payload = reply.payload;
   if (payload.ends_with('\n')) payload.pop_back();  // most programs print one
   std::string text = printable(reply.from) + ":";
-  if (payload.find('\n') == std::string::npos) return text + " " + printable(payload) + "\n";
+  if (!payload.contains('\n')) return text + " " + printable(payload) + "\n";
   text += "\n";
   for (std::size_t begin = 0; begin < payload.size();) {
     const std::size_t end = std::min(payload.find('\n', begin), payload.size());

@@ -99,8 +99,7 @@ void write_fish(const CLI::App& app, std::string& out) {
   const std::string path = path_of(app);
   std::string condition = path.empty() ? "__fish_use_subcommand" : "__fish_seen_subcommand_from " + app.get_name();
   // Several groups have a `list` or a `get`, each with its own options.
-  if (path.find(' ') != std::string::npos)
-    condition += "; and __fish_seen_subcommand_from " + app.get_parent()->get_name();
+  if (path.contains(' ')) condition += "; and __fish_seen_subcommand_from " + app.get_parent()->get_name();
   std::string none_yet = condition + "; and not __fish_seen_subcommand_from";
   for (const auto* command : commands_of(app)) none_yet += " " + command->get_name();
   for (const auto* command : commands_of(app)) {

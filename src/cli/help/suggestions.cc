@@ -235,7 +235,7 @@ std::string describe_unknown_option(const CLI::App& command, const std::string& 
   for (const auto* flag : shown_options(command)) {
     for (const auto& long_name : flag->get_lnames()) known.push_back(long_name);
   }
-  if (typed.starts_with("--") && std::ranges::find(known, name) != known.end())
+  if (typed.starts_with("--") && std::ranges::contains(known, name))
     return "write " + typed + " after the name of the command";
   const std::vector<std::string_view> candidates(known.begin(), known.end());
   if (const auto near = base::closest(name, candidates); !near.empty())

@@ -166,8 +166,8 @@ Result<KvChanges> read_kv_changes(std::istream& text) {
   bool is_first = true;
   for (std::size_t number = 1; std::getline(text, line); ++number) {
     if (number == 1 && line.starts_with(kMark)) line.erase(0, kMark.size());
-    if (number == 1 && (line.starts_with("\xff\xfe") || line.starts_with("\xfe\xff") ||
-                        line.substr(0, 2).find('\0') != std::string::npos)) {
+    if (number == 1 &&
+        (line.starts_with("\xff\xfe") || line.starts_with("\xfe\xff") || line.substr(0, 2).contains('\0'))) {
       return fail(Errc::invalid_argument, "this is UTF-16, as PowerShell writes it, and not UTF-8",
                   "`iconv -f UTF-16 -t UTF-8 FILE | hearsay kv import`, or save it as UTF-8");
     }

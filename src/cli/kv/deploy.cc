@@ -51,7 +51,7 @@ void declare_kv_deploy(CLI::App& app, DeployOptions& options) {
 
 std::optional<Error> validate_deploy_prefix(const std::string& prefix) {
   // An empty part usually comes from a shell variable that is not set.
-  if (prefix.empty() || prefix.starts_with('/') || prefix.find("//") != std::string::npos)
+  if (prefix.empty() || prefix.starts_with('/') || prefix.contains("//"))
     return Error{Errc::invalid_argument, "the prefix \"" + prefix + "\" has an empty part",
                  "give one such as web/"};
   if (is_rollout_key(prefix) || prefix.starts_with(kFileKeyPrefix) || prefix.starts_with(base::kConsulFlagsPrefix))

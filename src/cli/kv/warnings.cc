@@ -18,7 +18,7 @@ void warn_of_put_dir(const ApiClient& client, const std::string& dir, const std:
     written.insert(change.key);
     const std::string path = change.key.substr(prefix.size());
     struct stat status {};
-    if (("/" + path + "/").find("/.git/") != std::string::npos) {
+    if (("/" + path + "/").contains("/.git/")) {
       of_git.push_back(path);
     } else if (::stat((dir + path).c_str(), &status) == 0 && (status.st_mode & (S_IXUSR | S_IROTH)) != S_IROTH) {
       with_modes.push_back(path);

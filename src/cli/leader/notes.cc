@@ -47,7 +47,7 @@ bool mentions(const LeaderNote& note, const std::string& member) {
   std::string words = " " + note.text + " ";
   std::ranges::replace_if(
       words, [](char letter) { return letter == ',' || letter == ';'; }, ' ');
-  return words.find(" " + member + " ") != std::string::npos;
+  return words.contains(" " + member + " ");
 }
 
 std::string line_of(const LeaderNote& note) {

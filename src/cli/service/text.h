@@ -16,7 +16,7 @@ inline Style health_style(std::string_view health) {
 
 // "10.0.0.1:80", "[fd00::1]:80"; without a port only the address.
 inline std::string place_text(const std::string& address, std::uint64_t port) {
-  const std::string host = address.find(':') == std::string::npos ? address : "[" + address + "]";
+  const std::string host = address.contains(':') ? "[" + address + "]" : address;
   return printable(port == 0 ? address : host + ":" + std::to_string(port));
 }
 

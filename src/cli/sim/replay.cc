@@ -88,7 +88,7 @@ class Replay {
     return only.empty() || std::ranges::count(only, first) > 0 || std::ranges::count(only, second) > 0;
   }
   void line(Duration at, bool joining, const std::string& what) {
-    if (!options_.match.empty() && what.find(options_.match) == std::string::npos) return;
+    if (!options_.match.empty() && !what.contains(options_.match)) return;
     if (json_) {
       terminal_.out(boost::json::serialize(boost::json::object{{"at_s", std::chrono::duration<double>(at).count()},
                                                                {"joining", joining},

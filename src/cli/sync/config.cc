@@ -127,7 +127,7 @@ Result<SyncConfig> read_sync_config(const std::string& name, std::string_view to
   const auto place = [&](const toml::source_region& source) {
     return name + ":" + std::to_string(source.begin.line);
   };
-  if (base::clean_text(toml) != toml || toml.find('\0') != std::string_view::npos)
+  if (base::clean_text(toml) != toml || toml.contains('\0'))
     return fail(Errc::invalid_config, name + " is not UTF-8", "save it as UTF-8");
   toml::table table;
   try {

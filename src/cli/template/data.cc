@@ -15,7 +15,7 @@ std::optional<GlobalName> parse_global_name(std::string_view name) {
   };
   if (name == "members") return GlobalName{{Kind::members}};
   if (skip("members:")) {
-    if (name.find('=') == std::string_view::npos) return std::nullopt;
+    if (!name.contains('=')) return std::nullopt;
     return GlobalName{{Kind::members}, "", std::string(name)};
   }
   if (skip("services.")) {

@@ -20,7 +20,7 @@ constexpr int kTemplatePollMs = 2000;
 
 void add_address(TemplateItem& item, const std::string& address) {
   item.fields["address"] = address;
-  item.fields["host"] = address.find(':') == std::string::npos ? address : "[" + address + "]";
+  item.fields["host"] = address.contains(':') ? "[" + address + "]" : address;
 }
 
 Result<TemplateAnswer> fetch_instances(const ApiClient& client, const std::string& service) {

@@ -16,13 +16,13 @@ constexpr std::size_t kRenderStepsMax = 50'000'000;
 
 // None of these ends a word, a string, a statement or a line in the usual formats of configurations and scripts.
 bool is_one_word(std::string_view value) {
-  const bool is_ipv6_host = value.starts_with('[') && value.ends_with(']') &&
-                            value.find(':') != std::string_view::npos && parse_address(value).has_value();
+  const bool is_ipv6_host =
+      value.starts_with('[') && value.ends_with(']') && value.contains(':') && parse_address(value).has_value();
   if (is_ipv6_host) value = value.substr(1, value.size() - 2);
   constexpr std::string_view kSigns = "._-:/@+";
   return std::ranges::all_of(value, [&](char c) {
     const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-    return is_letter || (c >= '0' && c <= '9') || kSigns.find(c) != std::string_view::npos;
+    return is_letter || (c >= '0' && c <= '9') || kSigns.contains(c);
   });
 }
 

@@ -20,7 +20,7 @@ constexpr std::size_t kTemplateSectionsMax = 2000;
 // An estimate. With delimiters of its own, it also counts the comments of the file's language.
 std::size_t count_sections(std::string_view text) {
   std::size_t count = 0;
-  const bool has_own_delimiters = text.find("{{=") != std::string_view::npos;
+  const bool has_own_delimiters = text.contains("{{=");
   char before = '\0';
   for (const char next : text) {
     if ((next == '#' || next == '^') && (before == '{' || (has_own_delimiters && before != '#'))) ++count;
@@ -154,8 +154,7 @@ Failure<Error> template_error(const std::string& path, std::size_t line, const s
 Result<ParsedTemplate> parse_template(const std::string& path, std::string text) {
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
-  if (text.find('\0') != std::string::npos)
-    return template_error(path, 1, "it is UTF-16, or not text", "save it as UTF-8");
+  if (text.contains('\0')) return template_error(path, 1, "it is UTF-16, or not text", "save it as UTF-8");
   if (text.size() > kTemplateBytesMax || count_sections(text) > kTemplateSectionsMax)
     return template_error(path, 1, "it has more than 256 KiB or 2,000 sections", "split it");
   mustache::context<std::string> no_data;

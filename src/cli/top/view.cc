@@ -62,8 +62,7 @@ int urgency_of(const api::Member& member) {
 
 bool has_text(const std::vector<Cell>& cells, const std::string& wanted) {
   const std::string part = base::lower_case(wanted);
-  return std::ranges::any_of(
-      cells, [&](const Cell& cell) { return base::lower_case(cell.text).find(part) != std::string::npos; });
+  return std::ranges::any_of(cells, [&](const Cell& cell) { return base::lower_case(cell.text).contains(part); });
 }
 
 // Breaks lines between the cells.

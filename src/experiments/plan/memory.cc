@@ -58,7 +58,7 @@ std::optional<double> available_memory(const std::string& root) {
     const auto second = line.find(':', first + 1);
     if (first == std::string::npos || second == std::string::npos) continue;
     const std::string kinds = "," + line.substr(first + 1, second - first - 1) + ",";
-    const bool is_first = kinds.find(",memory,") != std::string::npos;
+    const bool is_first = kinds.contains(",memory,");
     if (!is_first && kinds != ",,") continue;
     std::string group = line.substr(second + 1);
     if (group == "/") group.clear();

@@ -122,7 +122,7 @@ std::vector<std::string> fault_keys(const sim::FaultKind& kind) {
 
 MaybeError validate_fault_key(const std::string& key, const sim::FaultKind& kind) {
   const std::vector<std::string> accepted = fault_keys(kind);
-  if (std::ranges::find(accepted, key) != accepted.end()) return std::nullopt;
+  if (std::ranges::contains(accepted, key)) return std::nullopt;
   std::string advice = "its keys are what";
   for (const std::string& other : accepted) advice += ", " + other;
   return agent::ValueError{std::string("a fault of the kind ") + kind.name + " has no such key", advice};

@@ -58,7 +58,7 @@ std::string short_number(double value, int decimals) {
   char text[64];
   std::snprintf(text, sizeof text, "%.*f", decimals, value);
   std::string out = text;
-  if (out.find('.') != std::string::npos) {
+  if (out.contains('.')) {
     while (out.back() == '0') out.pop_back();
     if (out.back() == '.') out.pop_back();
   }

@@ -189,7 +189,7 @@ std::string short_text(double value) {
   const int decimals = std::clamp(2 - static_cast<int>(std::floor(std::log10(size))), 0, 6);
   std::snprintf(text, sizeof text, "%.*f", decimals, value);
   std::string out = text;
-  if (out.find('.') != std::string::npos) {  // 4.00 is 4
+  if (out.contains('.')) {  // 4.00 is 4
     out.erase(out.find_last_not_of('0') + 1);
     if (out.back() == '.') out.pop_back();
   }

@@ -31,7 +31,7 @@ void pick_among(std::span<const MemberId> order, const table::MemberTable& membe
   if (order.size() > kShuffledMax && members.up() >= members.size() / 4) {
     for (std::size_t draws = count * kDrawsPerPick; draws > 0 && out.size() < count; --draws) {
       const MemberId id = order[rng.bounded(order.size())];
-      if (suits(id) && std::ranges::find(out, id) == out.end()) out.push_back(id);
+      if (suits(id) && !std::ranges::contains(out, id)) out.push_back(id);
     }
     if (!out.empty() || count == 0) return;
   }

@@ -28,7 +28,7 @@ class Seen {
   // Whether it has come, and is still in the ring.
   bool has(LamportTime time, std::uint64_t identity) const {
     const auto identities = identities_at(time);
-    return std::ranges::find(identities, identity) != identities.end();
+    return std::ranges::contains(identities, identity);
   }
   std::span<const std::uint64_t> identities_at(LamportTime time) const {
     if (slots_.empty() || slots_[time.value % kSeenSlots].time != time) return {};

@@ -61,7 +61,7 @@ std::optional<Duration> Confirmations::begin(Context& context, MemberId subject,
   }
   call_others(context, inquiry, kCalledAtOnce - std::min(called, kCalledAtOnce));
   for (const MemberId helper : context.members.zones().helpers) {
-    const bool is_called = std::ranges::find(inquiry.probers, helper, &Prober::member) != inquiry.probers.end();
+    const bool is_called = std::ranges::contains(inquiry.probers, helper, &Prober::member);
     if (!closed && !is_called && context.members.contains(helper)) call(context, inquiry, helper);
   }
   inquiry.settles = context.after((closed ? Duration{} : inquiry.patience) + answer_time(context));
@@ -83,7 +83,7 @@ std::size_t Confirmations::call_others(Context& context, Case& inquiry, std::siz
       [&](MemberId id, const table::Row& row) {
         return table::is_up(row.verdict) && !row.refuses && id != inquiry.subject &&
                component::speaks_hearsay(context, id) &&
-               std::ranges::find(inquiry.probers, id, &Prober::member) == inquiry.probers.end();
+               !std::ranges::contains(inquiry.probers, id, &Prober::member);
       },
       picked_);
   for (const MemberId member : picked_) call(context, inquiry, member);

@@ -55,7 +55,7 @@ class Confirmations {
   void end(MemberId subject);
   // This process was paused: answers that we missed say nothing about the others.
   void on_pause() { cases_.clear(); }
-  bool runs(MemberId subject) const { return std::ranges::find(cases_, subject, &Case::subject) != cases_.end(); }
+  bool runs(MemberId subject) const { return std::ranges::contains(cases_, subject, &Case::subject); }
   void on_time(component::Context& context);
   Time next_deadline() const;
 

@@ -1,5 +1,7 @@
 #include "membership/crash/confirmations.h"
 
+#include <algorithm>
+
 #include "support/component_fixture.h"
 
 namespace hearsay::crash {
@@ -233,7 +235,7 @@ TEST_F(ConfirmationsTest, answers_that_nobody_asked_for_are_dropped) {
   std::size_t others = 0;
   for (std::uint8_t last = 3; last <= 20; ++last) {
     const std::string name = "n" + std::to_string(last);
-    if (std::ranges::find(probers, name) != probers.end()) continue;
+    if (std::ranges::contains(probers, name)) continue;
     answer(name, Finding::refused);
     ++others;
   }

@@ -360,7 +360,7 @@ void Detector::on_message(Context& context, const Origin& origin, const wire::De
 // others. That is over when the member begins its next generation.
 bool Detector::has_returned(const Context& context, std::string_view name) {
   std::erase_if(returns_, [&](const Return& returned) { return context.now.steady - returned.at > kOldNews; });
-  return std::ranges::find(returns_, context.members.find(name), &Return::member) != returns_.end();
+  return std::ranges::contains(returns_, context.members.find(name), &Return::member);
 }
 
 void Detector::on_outcome(Context& context, const Outcome& outcome) {

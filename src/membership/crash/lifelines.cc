@@ -33,14 +33,14 @@ Lifelines::Found Lifelines::find(StreamId stream) {
 void Lifelines::watch(Context& context, std::span<const MemberId> members) {
   std::erase_if(lines_, [&](const Line& line) {
     // If either end has moved, the end of the stream would go unnoticed.
-    const bool watched = std::ranges::find(members, line.member) != members.end() &&
+    const bool watched = std::ranges::contains(members, line.member) &&
                          context.members.address(line.member) == line.there &&
                          context.config.advertise == line.here;
     if (!watched && line.stream.value != 0) context.out.close(line.stream);
     return !watched;
   });
   for (const MemberId member : members) {
-    if (std::ranges::find(lines_, member, &Line::member) != lines_.end()) continue;
+    if (std::ranges::contains(lines_, member, &Line::member)) continue;
     Line& line = lines_.emplace_back();
     line.member = member;
     line.there = context.members.address(member);

@@ -68,7 +68,7 @@ class Lifelines {
   void on_time(component::Context& context);
   Time next_deadline() const;
 
-  bool watches(MemberId member) const { return std::ranges::find(lines_, member, &Line::member) != lines_.end(); }
+  bool watches(MemberId member) const { return std::ranges::contains(lines_, member, &Line::member); }
   bool is_open(MemberId member) const;
   std::size_t open() const;
   std::size_t inbound() const { return inbound_.size(); }

@@ -58,7 +58,7 @@ std::vector<MemberId> WatchRing::watched() const {
     // On a small ring, the window may reach the subject itself.
     std::vector<Place> others(window.begin(), std::ranges::find(window, subject.member, &Place::member));
     const auto watchers = watchers_of(subject.member, others);
-    if (std::ranges::find(watchers, center_) != watchers.end()) watched.push_back(subject.member);
+    if (std::ranges::contains(watchers, center_)) watched.push_back(subject.member);
     window.insert(window.begin(), subject);
   }
   return watched;

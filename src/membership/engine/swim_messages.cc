@@ -1,4 +1,5 @@
 // Which component gets a message of the swim protocol.
+#include <algorithm>
 #include <variant>
 
 #include "membership/engine/swim_protocol.h"
@@ -183,7 +184,7 @@ void SwimProtocol::compare_memories(Context& context, const wire::PushPull& tabl
                                                      : own->incarnation < context.config.first_incarnation;
   if (!remembers_us) return;
   former_.keep_only(context, [&](std::string_view name) {
-    return is_listed(name) && std::ranges::find(serf->left_members, name) == serf->left_members.end();
+    return is_listed(name) && !std::ranges::contains(serf->left_members, name);
   });
   former_.fail_now(context, [&](std::string_view name) {
     const auto row = std::ranges::find(table.nodes, name, &wire::PushNode::name);

@@ -111,7 +111,7 @@ Unread::Groups Unread::groups(Time now, const MemberTable& members) const {
                   : heard.what.old_key.empty() ? groups.other_key
                                                : groups.old_key;
     const std::string name = name_at(members, heard.from);
-    if (std::ranges::find(group, name) != group.end()) continue;  // it sent datagrams and opened streams
+    if (std::ranges::contains(group, name)) continue;  // it sent datagrams and opened streams
     group.push_back(name);
     if (!heard.what.old_key.empty()) groups.old = heard.what.old_key;
     groups.since = std::min(groups.since, heard.since);
@@ -126,7 +126,7 @@ std::string Unread::describe(const Groups& groups, const MemberTable& members, c
   bool heard = false;
   for (const MemberId id : members.order()) {
     if (members.is_self(id) || table::status_of(members.row(id)) != Status::alive) continue;
-    if (std::ranges::find(other_key, members.name(id)) != other_key.end()) continue;
+    if (std::ranges::contains(other_key, members.name(id))) continue;
     ++with_us;
     heard = heard || members.row(id).last_contact > since;
   }

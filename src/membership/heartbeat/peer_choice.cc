@@ -31,8 +31,7 @@ void PeerCycle::pick(const table::MemberTable& members, Time now, base::Rng& rng
       if (cycle_.empty()) return;
     }
     const MemberId id = cycle_[next_++];
-    if (!members.contains(id) || !table::is_up(members.row(id).verdict) || std::ranges::find(out, id) != out.end())
-      continue;
+    if (!members.contains(id) || !table::is_up(members.row(id).verdict) || std::ranges::contains(out, id)) continue;
     if (component::seems_stopped(members, now, id)) {
       if (absent == count) continue;
       ++absent;

@@ -122,7 +122,7 @@ void Join::exchange(Context& context, Asked asked) {
 }
 
 void Join::keep(const Config& config, const std::string& peer) {
-  if (std::ranges::find(config.contact.seeds, peer) != config.contact.seeds.end()) return;
+  if (std::ranges::contains(config.contact.seeds, peer)) return;
   std::erase(asked_for_, peer);
   if (asked_for_.size() >= kAskedForMax) asked_for_.erase(asked_for_.begin());
   asked_for_.push_back(peer);

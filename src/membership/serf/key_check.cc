@@ -125,7 +125,7 @@ std::optional<KeyRival> find_rival(std::string_view self, wire::KeyTurn own, con
 bool is_cut_off_by(const KeyStep& step, const KeyAnswer& answer) {
   if (!tells_keys(answer)) return false;
   const std::string text = base::to_base64(step.key);
-  if (step.action == KeyAction::use) return std::ranges::find(answer.keys, text) == answer.keys.end();
+  if (step.action == KeyAction::use) return !std::ranges::contains(answer.keys, text);
   return step.action == KeyAction::remove && answer.keys.front() == text;
 }
 
@@ -135,8 +135,7 @@ std::optional<KeyStep> next_rotation_step(ByteView key, const KeyAnswers& answer
   std::optional<Bytes> other;
   for (const auto& [name, answer] : answers) {
     if (!tells_keys(answer)) continue;
-    if (std::ranges::find(answer.keys, text) == answer.keys.end())
-      return KeyStep{KeyAction::install, to_bytes(key)};
+    if (!std::ranges::contains(answer.keys, text)) return KeyStep{KeyAction::install, to_bytes(key)};
     all_use_it = all_use_it && answer.keys.front() == text;
     for (const std::string& held : answer.keys) {
       if (!other && held != text) other = base::from_base64(held);

@@ -70,8 +70,7 @@ void Correct::expect_refutation(Context& context, MemberId member) {
 
 void Correct::expect_hearing(Context& context, MemberId member) {
   const Incarnation held{context.members.row(member).incarnation};
-  if (unheard_.size() >= kUnheardMax || std::ranges::find(unheard_, member, &Unheard::member) != unheard_.end())
-    return;
+  if (unheard_.size() >= kUnheardMax || std::ranges::contains(unheard_, member, &Unheard::member)) return;
   unheard_.push_back({member, held});
   if (hearing_ == kNever) hearing_ = context.after(context.config.swim.probe_interval);
 }

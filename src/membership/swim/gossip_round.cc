@@ -178,7 +178,7 @@ void GossipRound::send_round(Context& context) {
   };
   // In a small cluster a rumor may be sent only twice. It must not go to the same peer both times.
   const auto is_untold = [&](MemberId id, const table::Row& row) {
-    return may_listen(id, row) && std::ranges::find(told_lately_, id) == told_lately_.end();
+    return may_listen(id, row) && !std::ranges::contains(told_lately_, id);
   };
   broadcast::pick_peers(context.members, rng_, peers, is_untold, picked_);
   if (picked_.empty() && !told_lately_.empty())

@@ -73,7 +73,7 @@ class PushPullTest : public tests::ComponentFixture {
   bool agrees_with(ByteView summary) {
     auto now_context = context();
     push_pull.on_summary(now_context, on_stream(tests::ip(2), 1), {}, summary);
-    return sent().at(0).find("payload=") != std::string::npos;
+    return sent().at(0).contains("payload=");
   }
   std::vector<std::string> sent_after_ack(ByteView payload) {
     auto now_context = context();
@@ -97,8 +97,7 @@ TEST_F(PushPullTest, a_node_that_is_in_no_members_table_warns) {
     merge(std::move(nodes), PushPull::Role::answer);
     const auto lines = sent();
     steady += seconds(20);
-    return std::ranges::any_of(
-        lines, [](const auto& line) { return line.find("does not know this node") != std::string::npos; });
+    return std::ranges::any_of(lines, [](const auto& line) { return line.contains("does not know this node"); });
   };
   const auto other = node("n2", 2, 1, wire::NodeState::alive), self = node("self", 1, 1, wire::NodeState::alive);
   EXPECT_FALSE(warned({other}));

@@ -80,7 +80,7 @@ const std::vector<MemberId>& ViewRepair::changed(const Context& context, Duratio
        ++change) {
     if (context.now.steady - change->at > window) break;
     if (!context.members.contains(change->member)) continue;
-    if (std::ranges::find(changed_, change->member) == changed_.end()) changed_.push_back(change->member);
+    if (!std::ranges::contains(changed_, change->member)) changed_.push_back(change->member);
   }
   return changed_;
 }

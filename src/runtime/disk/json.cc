@@ -87,8 +87,7 @@ Result<boost::json::value> parse_json(std::string_view text) {
                     std::to_string(used - line_start + 1),
                 cure);
   };
-  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff") ||
-      text.substr(0, 2).find('\0') != std::string_view::npos)
+  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff") || text.substr(0, 2).contains('\0'))
     return refuse("UTF-16 instead of UTF-8", "save it as UTF-8");
   for (const std::string_view quote : {"\u201c", "\u201d", "\u201e", "\u2018", "\u2019", "'"}) {
     if (text.substr(used).starts_with(quote))

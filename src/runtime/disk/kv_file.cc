@@ -236,7 +236,7 @@ class KvFile::Reader {
       // The checksum comes first, so that a damaged number is not taken for a later format.
       if (row.signed_number(2) != sum_of(format, life_))
         return owner_.damaged("its format is not as it was written");
-      if (const std::string sum = row.bytes(2); sum.find(' ') != std::string::npos)
+      if (const std::string sum = row.bytes(2); sum.contains(' '))
         expected_entries_ = sum.substr(sum.find(' ') + 1);
       if (format > kKvFormat) {
         return fail(Errc::wrong_state, "a later version of hearsay has made " + owner_.path_,

@@ -33,7 +33,7 @@ Writers writers_of(const Rights& directory, const Identity& we) {
   } else if (by_all) {
     found.who = directory.owner == 0 && directory.is_mount ? Writers::Who::our_mount : Writers::Who::others;
   } else if (by_group) {
-    const bool is_ours = std::ranges::find(we.groups, directory.group) != we.groups.end();
+    const bool is_ours = std::ranges::contains(we.groups, directory.group);
     found.who = is_ours ? Writers::Who::our_group : Writers::Who::others;
   }
   return found;

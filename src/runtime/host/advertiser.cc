@@ -224,7 +224,7 @@ LocalAddresses Advertiser::local_addresses() const {
   seen.addresses = net::machine_addresses(net::Bridges::without);
   // The way to the peers may lead over a bridge, which machine_addresses left out.
   for (const Address& source : seen.sources) {
-    if (std::ranges::find(seen.addresses, source) == seen.addresses.end()) seen.addresses.push_back(source);
+    if (!std::ranges::contains(seen.addresses, source)) seen.addresses.push_back(source);
   }
   return seen;
 }

@@ -18,8 +18,7 @@ namespace {
 void add_contacts(Config& config, const std::vector<std::string>& more) {
   std::vector<std::string>& contacts = config.contact.seeds;
   for (const std::string& seed : more) {
-    if (contacts.size() < kSeedsMax && std::ranges::find(contacts, seed) == contacts.end())
-      contacts.push_back(seed);
+    if (contacts.size() < kSeedsMax && !std::ranges::contains(contacts, seed)) contacts.push_back(seed);
   }
 }
 

@@ -82,7 +82,7 @@ bool GossipAggregation::on_message(Context& context, const Origin& origin, wire:
   auto running =
       std::ranges::find(running_, share->id, [](const Running& candidate) { return candidate.tally.id(); });
   if (running == running_.end()) {
-    if (std::ranges::find(over_, share->id) != over_.end()) return false;
+    if (std::ranges::contains(over_, share->id)) return false;
     Selection of{std::string(share->key)};
     for (const auto& [key, pattern] : share->where) of.where.emplace_back(key, pattern);
     const Duration left = std::chrono::milliseconds(share->left_ms);

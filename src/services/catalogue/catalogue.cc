@@ -105,8 +105,8 @@ std::string run_tag_of(const table::MemberTable& members, MemberId id) {
 }
 
 bool has_tags(const ServiceInstance& instance, const std::vector<std::string>& tags) {
-  return std::ranges::all_of(
-      tags, [&](const std::string& tag) { return std::ranges::find(instance.tags, tag) != instance.tags.end(); });
+  return std::ranges::all_of(tags,
+                             [&](const std::string& tag) { return std::ranges::contains(instance.tags, tag); });
 }
 
 }  // namespace

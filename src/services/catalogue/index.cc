@@ -25,7 +25,7 @@ std::string place_of(const Standing& standing, const std::string& address, std::
   found.address = address;
   found.member_address = standing.address;
   const std::string host = found.host();
-  const std::string quoted = host.find(':') == std::string::npos ? host : "[" + host + "]";
+  const std::string quoted = host.contains(':') ? "[" + host + "]" : host;
   return port == 0 ? quoted : quoted + ":" + std::to_string(port);
 }
 

@@ -14,14 +14,14 @@ void Fetches::on_offer(Context& context, const Address& holder, const wire::Even
   });
   if (wanted == wanted_.end()) {
     const auto of_one = std::ranges::count_if(wanted_, [&](const Wanted& fetch) {
-      return fetch.from == holder || std::ranges::find(fetch.holders, holder) != fetch.holders.end();
+      return fetch.from == holder || std::ranges::contains(fetch.holders, holder);
     });
     if (wanted_.size() >= kWantedMax || static_cast<std::size_t>(of_one) >= kWantedOfOneMax)
       return context.counters.add(Count::dropped_events);
     wanted = wanted_.insert(wanted, {event, {}});
   }
   if (wanted->holders.size() < kFetchHoldersMax && wanted->from != holder &&
-      std::ranges::find(wanted->holders, holder) == wanted->holders.end())
+      !std::ranges::contains(wanted->holders, holder))
     wanted->holders.push_back(holder);
   fetch(context);
 }
@@ -56,9 +56,7 @@ void Fetches::on_event(Context& context, LamportTime time, std::uint64_t hash) {
     fetch(context);
 }
 
-bool Fetches::opened(StreamId stream) const {
-  return std::ranges::find(wanted_, stream, &Wanted::stream) != wanted_.end();
-}
+bool Fetches::opened(StreamId stream) const { return std::ranges::contains(wanted_, stream, &Wanted::stream); }
 
 bool Fetches::on_stream_end(Context& context, StreamId stream) {
   const auto wanted = std::ranges::find(wanted_, stream, &Wanted::stream);

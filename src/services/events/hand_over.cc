@@ -30,7 +30,7 @@ std::string subject_of_event(LamportTime time) { return std::to_string(time.valu
 Error HandOver::unconfirmed_events() const {
   std::vector<std::string_view> distinct;
   for (const std::string& name : names_) {
-    if (std::ranges::find(distinct, name) == distinct.end()) distinct.push_back(name);
+    if (!std::ranges::contains(distinct, name)) distinct.push_back(name);
   }
   return {Errc::timed_out,
           "no member has confirmed the last events that this node has fired or heard: " +
@@ -98,7 +98,7 @@ void HandOver::send_list(Context& context, base::Rng& rng) {
   const auto& members = context.members;
   const auto may_take = [&](MemberId id, const table::Row& row) {
     return table::is_up(row.verdict) && component::speaks_hearsay(context, id) && !members.is_unreachable(id) &&
-           std::ranges::find(asked_, id) == asked_.end();
+           !std::ranges::contains(asked_, id);
   };
   std::vector<MemberId> peers;
   broadcast::pick_peers(members, rng, kListHeirs, may_take, peers);

@@ -68,8 +68,7 @@ void EventPulls::on_time(Context& context, base::Rng& rng, const component::Seen
 
 bool EventPulls::can_pull_from(const Context& context, MemberId peer) const {
   return context.members.contains(peer) && table::is_up(context.members.row(peer).verdict) &&
-         component::speaks_hearsay(context, peer) &&
-         std::ranges::find(running_, peer, &Pull::peer) == running_.end();
+         component::speaks_hearsay(context, peer) && !std::ranges::contains(running_, peer, &Pull::peer);
 }
 
 void EventPulls::pull_from(Context& context, MemberId peer, const wire::EventPull& pull) {
@@ -81,9 +80,7 @@ void EventPulls::pull_from(Context& context, MemberId peer, const wire::EventPul
   running_.push_back({stream, peer});
 }
 
-bool EventPulls::opened(StreamId stream) const {
-  return std::ranges::find(running_, stream, &Pull::stream) != running_.end();
-}
+bool EventPulls::opened(StreamId stream) const { return std::ranges::contains(running_, stream, &Pull::stream); }
 
 MemberId EventPulls::on_stream_end(StreamId stream) {
   const auto pull = std::ranges::find(running_, stream, &Pull::stream);

@@ -82,8 +82,7 @@ std::optional<Record> decode_record(std::string_view text) {
 
 std::optional<Error> validate_where(const Tags& where) {
   const auto is_bad = [](const auto& tag) {
-    return tag.first.empty() || tag.first.find_first_of("=\n") != std::string::npos ||
-           tag.second.find('\n') != std::string::npos;
+    return tag.first.empty() || tag.first.find_first_of("=\n") != std::string::npos || tag.second.contains('\n');
   };
   if (where.size() <= kWhereMax && std::ranges::none_of(where, is_bad)) return std::nullopt;
   return Error{Errc::invalid_argument, "these are no tags that choose members",

@@ -80,7 +80,7 @@ FileStatus::Lacking lacking_of(const MemberFiles& member, const std::string& id,
   const ComingLine line = coming_line(member, id);
   const auto age_s = static_cast<std::uint64_t>(member.coming_age / std::chrono::seconds(1));
   std::string error = describe_delay(line.quiet_s == 0 ? 0 : line.quiet_s + age_s, line.error);
-  if (file_age > kUnreportedMax && member.coming.find(id) == std::string::npos)
+  if (file_age > kUnreportedMax && !member.coming.contains(id))
     error = "it has not heard of the file, or refuses its announcement";
   if (member.member.status == Status::suspect) error = "it does not answer";
   if (member.member.unreachable_since) error = "its zone is cut off";
@@ -94,7 +94,7 @@ void take_values(MemberFiles& member, const NodeState& state) {
     } else if (item.key == kComingKey) {
       member.coming = item.value;
       member.coming_age = item.age;
-    } else if (member.member.zone.empty() && item.value.find('\n') == std::string::npos) {
+    } else if (member.member.zone.empty() && !item.value.contains('\n')) {
       member.zone = item.value;  // "zone" comes after "dc"
     }
   }

@@ -136,8 +136,7 @@ std::optional<Error> Invitations::error_of(const Context& context, const Invite&
     return Error{Errc::wrong_state, "this cluster still uses its shared key",
                  "run `hearsay identity adopt` and `hearsay identity require` first"};
   const std::string& name = invite.name;
-  if (name.empty() || name.size() > kNameBytesMax || !base::is_printable(name) ||
-      name.find(' ') != std::string::npos)
+  if (name.empty() || name.size() > kNameBytesMax || !base::is_printable(name) || name.contains(' '))
     return wrong("the invitation needs a name of 1 to 128 bytes without spaces",
                  "give the new member's name, or a pattern such as 'web-*'");
   if (invite.uses == 0) return wrong("the invitation has no use", "allow at least 1");

@@ -150,7 +150,7 @@ MemberId HandOver::pick_peer(const Context& context) {
   const table::MemberTable& members = context.members;
   const auto may_take = [&](MemberId id) {
     return !members.is_self(id) && table::is_up(members.row(id).verdict) && !members.is_unreachable(id) &&
-           component::speaks_hearsay(context, id) && std::ranges::find(unfit_, id) == unfit_.end();
+           component::speaks_hearsay(context, id) && !std::ranges::contains(unfit_, id);
   };
   // A member that is leaving is the last choice. Where members come and go, many that still count as alive have
   // ended.

@@ -26,7 +26,7 @@ inline std::string sibling_key(std::string_view key, const KvVersion& version) {
   return name;
 }
 
-inline bool is_sibling(std::string_view key) { return key.find(wire::kKvSiblingMark) != std::string_view::npos; }
+inline bool is_sibling(std::string_view key) { return key.contains(wire::kKvSiblingMark); }
 // The key of an entry as users see it.
 inline std::string_view key_of_people(std::string_view key) {
   return key.substr(0, key.find(wire::kKvSiblingMark));

@@ -129,7 +129,7 @@ std::vector<KvUpdate> Store::history_of(std::string_view key) const {
     // If a value was replaced, its deletion has the version of the new value, and several values may have been
     // deleted at once.
     if (entry.deleted && is_sibling(name) && name != made &&
-        (entries_.contains(made) || std::ranges::find(all, version, &KvUpdate::version) != all.end()))
+        (entries_.contains(made) || std::ranges::contains(all, version, &KvUpdate::version)))
       continue;
     all.push_back(update_of(name, entry));
   }

@@ -205,8 +205,7 @@ bool Store::is_permitted(const wire::KvRecord& record) const {
   if (signers == nullptr) return true;
   const auto value = read_signed(record.value);
   // An expiry would not be covered by the signature.
-  if (!value || record.deleted || record.ends_ms != 0 ||
-      std::ranges::find(signers->keys, value->signer) == signers->keys.end())
+  if (!value || record.deleted || record.ends_ms != 0 || !std::ranges::contains(signers->keys, value->signer))
     return false;
   const auto signer = base::from_base64(value->signer);
   const auto signature = base::from_base64(value->signature);

@@ -53,7 +53,7 @@ class LeadersTest : public tests::ComponentFixture {
   // Of the last command.
   std::string error() {
     for (const std::string& line : sent()) {
-      if (line.find("failed") != std::string::npos) return line.substr(line.find("failed") + 7);
+      if (line.contains("failed")) return line.substr(line.find("failed") + 7);
     }
     return {};
   }

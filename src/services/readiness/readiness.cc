@@ -202,7 +202,7 @@ bool Readiness::may_give(const Context& context, MemberId id) const {
   const bool may_run_hearsay = component::speaks_hearsay(context, id) || (!row.is_plain && !members.is_far(id));
   return table::is_up(row.verdict) && may_run_hearsay && !members.is_unreachable(id) &&
          !same_place(members.address(id), members.address(members.self())) &&  // a former owner of our address
-         std::ranges::find(partial_, id) == partial_.end();
+         !std::ranges::contains(partial_, id);
 }
 
 MemberId Readiness::pick_peer(const Context& context) {

@@ -150,9 +150,7 @@ Picked Layout::pick(std::size_t token, std::uint32_t wanted, Who who) const {
 std::uint32_t Layout::next(std::size_t token, const Picked& picked, Who who) const {
   if (picked.size() == 0) return first(token, who);
   const Load load = fewest(picked, who);
-  const auto is_picked = [&](std::uint32_t participant) {
-    return std::find(picked.begin(), picked.end(), participant) != picked.end();
-  };
+  const auto is_picked = [&](std::uint32_t participant) { return std::ranges::contains(picked, participant); };
   for (int walked = 0; walked < kWalkedMax || racks.size() == 1; ++walked, token = tokens->next(token)) {
     const std::uint32_t participant = tokens->owner(token);
     if (participants[participant].counts[index(who)] && load_of(participants[participant].rack, picked) == load &&

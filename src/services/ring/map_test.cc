@@ -99,7 +99,7 @@ std::vector<std::string> expected(const std::vector<Member>& all, std::uint32_t 
     std::tuple<long, long, std::size_t> best{99, 99, 0};
     for (std::size_t i = 0; i < ring.size(); ++i) {
       const std::string& name = ring[i].second;
-      if (std::ranges::find(owners, name) != owners.end()) continue;
+      if (std::ranges::contains(owners, name)) continue;
       const Place& at = places[name];
       const auto in_zone = std::ranges::count_if(owners, [&](auto& o) { return places[o].zone == at.zone; });
       const auto in_rack = std::ranges::count_if(

@@ -69,7 +69,7 @@ void FormerParticipants::note_leave(const std::string& name) {
 }
 
 bool FormerParticipants::has_left_lately(const std::string& name) const {
-  return std::ranges::find(left_lately_, name) != left_lately_.end();
+  return std::ranges::contains(left_lately_, name);
 }
 
 void FormerParticipants::expire(WallTime now) {

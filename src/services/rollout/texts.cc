@@ -9,7 +9,7 @@ namespace hearsay {
 std::optional<Error> fault_of(const StepRollout& step) {
   const auto wrong = [](const char* cause, const char* cure) { return Error{Errc::invalid_argument, cause, cure}; };
   const std::string& prefix = step.prefix;
-  if (!prefix.ends_with('/') || prefix.size() > 256 || prefix.find("//") != std::string::npos ||
+  if (!prefix.ends_with('/') || prefix.size() > 256 || prefix.contains("//") ||
       prefix.starts_with(kRolloutKeyPrefix) || fault_of_kv_key(prefix))
     return wrong(
         "a rollout needs a prefix of up to 256 bytes that ends with one slash, is a valid key, and is not under "

@@ -307,8 +307,7 @@ void StateSync::on_message(Context& context, MemberId sender, const wire::StateD
     const bool listed = known.epoch.generation > 0;
     const bool told = owner != nullptr && !owner->state.empty() && (theirs.ask ? owner->counted || listed : true);
     if (told && is_newer(mine, known)) {
-      if (theirs.ask ||
-          std::ranges::find(theirs.digests, mine.owner, &wire::StateDigest::owner) != theirs.digests.end())
+      if (theirs.ask || std::ranges::contains(theirs.digests, mine.owner, &wire::StateDigest::owner))
         lacking.push_back(known);
     } else if (theirs.ask && listed && is_newer(known, mine) && wanted.digests.size() < digests_max(context)) {
       wanted.digests.push_back(mine);

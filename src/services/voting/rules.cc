@@ -18,9 +18,7 @@ wire::ListId id_of(const VoterList& voters) {
   return {voters.number, hasher.value()};
 }
 
-bool names(const VoterList& voters, std::string_view member) {
-  return std::ranges::find(voters.names, member) != voters.names.end();
-}
+bool names(const VoterList& voters, std::string_view member) { return std::ranges::contains(voters.names, member); }
 
 bool follows(const VoterList& next, const VoterList& before) {
   std::vector<std::string> changed;

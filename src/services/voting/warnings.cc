@@ -92,7 +92,7 @@ std::vector<std::string> warnings_of(Time now, const Terms& terms, const Voter* 
     Warning warning;
     if (name == terms.self) {
       warning = of_own_voter(now, terms, voter);
-    } else if (std::ranges::find(strangers, name) != strangers.end()) {
+    } else if (std::ranges::contains(strangers, name)) {
       warning = "is no member; let it join, or correct its name";
     } else if (candidate != nullptr) {
       warning = as_candidate_hears(now, terms, *candidate, name);

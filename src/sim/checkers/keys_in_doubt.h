@@ -17,7 +17,7 @@ class KeysInDoubt {
   void on_notice(const Config& config, const Notice& notice) {
     const auto* warning = notice.as<Warning>();
     if (warning == nullptr || config.kv.past_writers_max >= KvConfig{}.past_writers_max) return;
-    if (warning->text.find("kv.past_writers_max") != std::string::npos)
+    if (warning->text.contains("kv.past_writers_max"))
       lists_.push_back(warning->text.substr(warning->text.rfind(':')) + ",");
   }
   bool has(const std::string& key) const {

@@ -35,7 +35,7 @@ class NothingDeletedReturns final : public Checker {
 
  private:
   static bool has(const NodeState& state, const std::string& key) {
-    return std::ranges::find(state.items, key, &StateItem::key) != state.items.end();
+    return std::ranges::contains(state.items, key, &StateItem::key);
   }
 
   std::map<Place, std::map<std::string, NodeState>> known_;

@@ -184,7 +184,7 @@ bool can_have_identities(const ClusterPlan& plan) {
 }
 
 bool has_fault(const ClusterPlan& plan, Fault::What what) {
-  return std::ranges::find(plan.faults, what, &Fault::what) != plan.faults.end();
+  return std::ranges::contains(plan.faults, what, &Fault::what);
 }
 
 bool has_data_dirs(const ClusterPlan& plan) {

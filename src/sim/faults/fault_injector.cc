@@ -448,7 +448,7 @@ void FaultInjector::write_state(Place place, base::Rng rng) {
     StateWrite& write = writes[i];
     const std::uint64_t number = (first + i) % kStateKeys;
     write.key = number == 0 ? "service:web" : "k" + std::to_string(number);
-    const bool there = state && std::ranges::find(state->items, write.key, &StateItem::key) != state->items.end();
+    const bool there = state && std::ranges::contains(state->items, write.key, &StateItem::key);
     if (there && rng.chance(0.4)) continue;  // it is deleted
     write.value = std::to_string(commands_ + 1);
     if (rng.chance(0.1)) write.value->resize(rng.bounded(4096), 'v');

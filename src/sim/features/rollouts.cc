@@ -284,7 +284,7 @@ class StagedVersions final : public Feature {
     if (status.state == Rollout::State::halted && versions_.at(status.version).is_flawless())
       return order(place, status, {kRolledPrefix, Action::resume});
     if (status.state != Rollout::State::blocked) return;
-    if (status.reason.find("`hearsay rollout resume`") != std::string::npos)
+    if (status.reason.contains("`hearsay rollout resume`"))
       return order(place, status, {kRolledPrefix, Action::resume});
     for (const Member& member : agents_.node(place).members()) {
       // Without a plan, the status has no row for the members that it misses.

@@ -189,7 +189,7 @@ struct VirtualCluster::Impl {
     const auto add = [&](const VirtualMember* seed) {
       if (seed == nullptr) return;
       const std::string address = to_string(cluster.config(seed->place()).advertise);
-      if (std::ranges::find(seeds, address) == seeds.end()) seeds.push_back(address);
+      if (!std::ranges::contains(seeds, address)) seeds.push_back(address);
     };
     add(first_up([](sim::Place) { return true; }));
     if (zone.empty()) return seeds;
@@ -286,7 +286,7 @@ void VirtualCluster::cut_between(const std::vector<std::string>& names, const st
   for (const auto& name : names) {
     const sim::Place inside = impl_->at(name).place();
     for (const auto& other : others) {
-      if (std::ranges::find(names, other) != names.end()) continue;
+      if (std::ranges::contains(names, other)) continue;
       impl_->block(inside, impl_->at(other).place());
     }
   }

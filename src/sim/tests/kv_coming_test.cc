@@ -150,7 +150,7 @@ TEST_F(ComingBack, clocks_that_differ_are_told_of_before_they_date_everything) {
   until_equal(seconds(10));
   cluster.run_for(seconds(30));
   ASSERT_FALSE(warnings_.empty());
-  EXPECT_TRUE(warnings_[0].find("23 hours") != std::string::npos) << warnings_[0];
+  EXPECT_TRUE(warnings_[0].contains("23 hours")) << warnings_[0];
   EXPECT_LE(warnings_.size(), 2u) << "once on each";
 }
 

@@ -226,7 +226,7 @@ TEST_F(States, what_was_written_deleted_and_lost_is_the_same_everywhere_in_the_e
         }
       } else if (what < 5) {
         const std::string key = "k" + std::to_string(rng.bounded(4));
-        if (read(place, place).find(key) != std::string::npos) write(place, key, std::nullopt);
+        if (read(place, place).contains(key)) write(place, key, std::nullopt);
       } else {
         const std::string key = "k" + std::to_string(rng.bounded(4));
         const auto ttl = rng.chance(0.2) ? seconds(3) : seconds(0);

@@ -56,7 +56,7 @@ Result<SerfHandler> read_serf_handler(std::string_view line) {
       names[type == "user" ? "event" : "query"].emplace_back(name.empty() ? "*" : name);
     } else if (filter == "*") {
       for (const char* kind : {"event", "member", "query"}) names[kind].emplace_back("*");
-    } else if (std::ranges::find(kSerfFilters, filter) != kSerfFilters.end()) {
+    } else if (std::ranges::contains(kSerfFilters, filter)) {
       names["member"].emplace_back(filter.substr(filter.find('-') + 1));
     } else {
       return unknown_serf_filter(filter);

@@ -82,7 +82,7 @@ std::string with_serf_host(const std::string& address) {
 }
 
 std::string serf_address(const std::string& host, std::uint16_t port) {
-  return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + std::to_string(port);
+  return (host.contains(':') ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 
 class SerfTranslator {
