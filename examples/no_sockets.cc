@@ -111,9 +111,8 @@ class Network {
     other_end_[near] = far;
     other_end_[far] = near;
     later(to, [this, near, far](Node& peer) { peer.on_stream(now(), StreamOpened{far.second, near.first, true}); });
-    later(near.first, [this, near, far](Node& self) {
-      self.on_stream(now(), StreamOpened{near.second, far.first, false});
-    });
+    later(near.first,
+          [this, near, far](Node& self) { self.on_stream(now(), StreamOpened{near.second, far.first, false}); });
   }
 
   Time time_{1s};

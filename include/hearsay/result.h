@@ -87,15 +87,16 @@ class Result {
   using value_type = T;
   using error_type = E;
 
-  Result() requires std::default_initializable<Value>
+  Result()
+    requires std::default_initializable<Value>
   = default;
   template <class U = Value>
-  requires kIsValue<U>
+    requires kIsValue<U>
   explicit(!std::convertible_to<U&&, Value>) Result(U&& value)  // NOLINT(bugprone-forwarding-reference-overload)
       : state_(std::in_place_index<0>, std::forward<U>(value)) {}
   template <class F>
-  requires std::constructible_from<E, F&&> Result(Failure<F> failure)
-      : state_(std::in_place_index<1>, std::move(failure.error)) {}
+    requires std::constructible_from<E, F&&>
+  Result(Failure<F> failure) : state_(std::in_place_index<1>, std::move(failure.error)) {}
 
 #ifdef HEARSAY_HAS_TL_EXPECTED
   Result(tl::unexpected<E> failure) : Result(Failure(std::move(failure).value())) {}
@@ -134,8 +135,8 @@ class Result {
 
   // True if there is a value, and it equals this one.
   template <class U>
-  requires(!std::same_as<U, Result> && std::convertible_to<const U&, Value>) friend bool operator==(
-      const Result& result, const U& value) {
+    requires(!std::same_as<U, Result> && std::convertible_to<const U&, Value>)
+  friend bool operator==(const Result& result, const U& value) {
     return result.has_value() && *result == value;
   }
   friend bool operator==(const Result& left, const Result& right) { return left.state_ == right.state_; }

@@ -27,17 +27,13 @@ namespace hearsay {
 
 // A command of a service: it names the type of its answer.
 template <class T>
-concept ServiceCommand = requires {
-  typename T::Answer;
-};
+concept ServiceCommand = requires { typename T::Answer; };
 // ... which changes nothing and has its answer at once (Node::read).
 template <class T>
 concept ServiceQuestion = ServiceCommand<T> && T::kIsQuestion;
 // ... which comes in parts before its end.
 template <class T>
-concept HasParts = requires {
-  typename T::Part;
-};
+concept HasParts = requires { typename T::Part; };
 
 // A std::vector for the entries of a command. A single entry may be written without its own braces:
 // WriteKv{{"app/limit", "250"}} is the same as WriteKv{{{"app/limit", "250"}}}.
@@ -48,11 +44,12 @@ struct OneOrMore : std::vector<Entry> {
   OneOrMore(std::vector<Entry> entries)  // NOLINT(google-explicit-constructor): it is one
       : std::vector<Entry>(std::move(entries)) {}
   template <std::input_iterator Iterator>
-  requires(!std::convertible_to<Iterator, std::string>) OneOrMore(Iterator first, Iterator last)
-      : std::vector<Entry>(first, last) {}
+    requires(!std::convertible_to<Iterator, std::string>)
+  OneOrMore(Iterator first, Iterator last) : std::vector<Entry>(first, last) {}
   // The fields of a single entry. A std::vector would take two texts for the begin and end of a range.
   template <std::convertible_to<std::string> Key, class... Rest>
-  requires(sizeof...(Rest) > 0) OneOrMore(Key&& key, Rest&&... rest) {
+    requires(sizeof...(Rest) > 0)
+  OneOrMore(Key&& key, Rest&&... rest) {
     this->push_back(Entry{std::string(std::forward<Key>(key)), std::forward<Rest>(rest)...});
   }
 };
@@ -189,8 +186,9 @@ class Services {
   }
   // The same for a command with partial answers.
   template <ServiceCommand T>
-  requires HasParts<T> std::function<void()> ask(T command, std::type_identity_t<HearsAnswer<T>> done,
-                                                 std::type_identity_t<HearsPart<T>> part) {
+    requires HasParts<T>
+  std::function<void()> ask(T command, std::type_identity_t<HearsAnswer<T>> done,
+                            std::type_identity_t<HearsPart<T>> part) {
     AnyPart hear;
     if (part.function) {
       hear = [part = std::move(part.function)](const std::any& told) {

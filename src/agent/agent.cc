@@ -187,7 +187,7 @@ void Agent::Impl::log_notice(const Notice& notice) {
   });
 }
 
-void Agent::Impl::wait_for_parts(std::function<void(Part::Done)> Part::*step, Part::Done done) {
+void Agent::Impl::wait_for_parts(std::function<void(Part::Done)> Part::* step, Part::Done done) {
   const auto one_done = [left = std::make_shared<std::size_t>(parts.size()), done = std::move(done)] {
     if (--*left == 0) done();
   };

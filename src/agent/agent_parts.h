@@ -74,7 +74,7 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
     };
   }
   // Calls this function of each part that has it, the last part first. Calls `done` when all have finished.
-  void wait_for_parts(std::function<void(Part::Done)> Part::*step, Part::Done done);
+  void wait_for_parts(std::function<void(Part::Done)> Part::* step, Part::Done done);
   http::CertificateSource certificate() const {
     return [this] { return *config.certificate; };
   }

@@ -44,7 +44,7 @@ Result<void> check_apart(const std::vector<NamedFile>& read, const std::vector<N
 }
 
 Result<OutputFile> OutputFile::create(const std::string& path) {
-  struct stat there {};
+  struct stat there{};
   if (path.empty()) return Failure(io_error("\"\"", "the name is empty", "name a file"));
   const bool is_there = ::stat(path.c_str(), &there) == 0;
   if (is_there && !S_ISREG(there.st_mode)) {

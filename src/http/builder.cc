@@ -67,8 +67,7 @@ void Builder::add(std::weak_ptr<Connection> client, std::string key, std::functi
 }
 
 void Builder::schedule(const std::shared_ptr<Build>& build, bool first) {
-  turns_->add(
-      Turns::building, [self = shared_from_this(), build] { self->build_slice(build); }, first);
+  turns_->add(Turns::building, [self = shared_from_this(), build] { self->build_slice(build); }, first);
 }
 
 void Builder::build_slice(const std::shared_ptr<Build>& build) {

@@ -387,8 +387,7 @@ void Connection::write(std::string bytes, std::vector<Part> more) {
   writing_ = true;
   arm(server_->options.write_timeout / kReaderChecks);
   // What a job has produced is sent next, so that it does not pile up.
-  in_turn(
-      is_watcher_ ? Turns::sending : Turns::requests, [this] { write_piece(); }, server_->turns->is_in_job());
+  in_turn(is_watcher_ ? Turns::sending : Turns::requests, [this] { write_piece(); }, server_->turns->is_in_job());
 }
 
 void Connection::write_piece() {

@@ -36,9 +36,8 @@ class ServerTest : public testing::Test {
       } else if (request.path == "/hold" || request.path == "/late") {
         held_ = exchange;
         if (request.path == "/late") {
-          exchange->on_late(std::chrono::hours(1), [exchange] {
-            exchange->respond({200, "text/plain", "nothing new", {}});
-          });
+          exchange->on_late(std::chrono::hours(1),
+                            [exchange] { exchange->respond({200, "text/plain", "nothing new", {}}); });
         }
         opened_.set_value();
       } else if (request.path == "/large") {

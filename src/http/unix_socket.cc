@@ -32,7 +32,7 @@ Result<UnixSocket> open_unix(const std::string& path) {
                 "use at most " + std::to_string(sizeof address.sun_path - 1) + " bytes");
   }
   std::memcpy(address.sun_path, path.c_str(), path.size() + 1);
-  struct stat status {};
+  struct stat status{};
   if (::lstat(path.c_str(), &status) == 0) {
     if (!S_ISSOCK(status.st_mode))
       return fail(Errc::io, what + "there is a file of that name", "choose another path, or remove the file");
@@ -58,7 +58,7 @@ Result<UnixSocket> open_unix(const std::string& path) {
 }
 
 bool is_in_place(const std::string& path, const UnixSocket& socket) {
-  struct stat status {};
+  struct stat status{};
   // Another file may have been given the same inode number.
   return ::lstat(path.c_str(), &status) == 0 && S_ISSOCK(status.st_mode) && status.st_dev == socket.device &&
          status.st_ino == socket.number;

@@ -87,7 +87,7 @@ void read_body(MsgpackReader& in, Respond& to) {
 void read_body(MsgpackReader& in, Keys& to) { in.record(field("Key", into(to.key))); }
 void read_body(MsgpackReader& in, GetCoordinate& to) { in.record(field("Node", into(to.node))); }
 template <class Empty>
-requires std::is_empty_v<Empty>
+  requires std::is_empty_v<Empty>
 void read_body(MsgpackReader& /*in*/, Empty& /*to*/) {}
 
 struct CommandForm {

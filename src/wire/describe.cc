@@ -34,7 +34,8 @@ class Line {
     return *this;
   }
   template <class Number>
-  requires std::is_integral_v<Number> Line& number(std::string_view key, Number value) {
+    requires std::is_integral_v<Number>
+  Line& number(std::string_view key, Number value) {
     word(key).text_ += std::to_string(value);
     return *this;
   }

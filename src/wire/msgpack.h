@@ -161,7 +161,8 @@ class MsgpackReader {
     if (!take_short_raw(value)) read_bytes(value);
   }
   template <class T>
-  requires(std::is_unsigned_v<T> && !std::is_same_v<T, bool>) void read(T& value) {
+    requires(std::is_unsigned_v<T> && !std::is_same_v<T, bool>)
+  void read(T& value) {
     if (ok() && !rest_.empty() && rest_[0] < 0x80) {
       value = rest_[0];
       rest_ = rest_.subspan(1);

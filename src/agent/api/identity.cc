@@ -146,10 +146,9 @@ class IdentityRoutes {
       if (!answer) return reply->respond(response_to_failed_change(answer.error()));
       const IdentityChange made = answer_in<Revoke>(**answer);
       if (!wait->wanted || !made.to_sign.empty()) return reply.send({base::to_base64(made.to_sign), {}});
-      reply->on_gone(cluster.ask(WatchIdentityChange{made.id, *wait->wanted, wait->timeout},
-                                 [reply](const Result<QueryEnd>& end) {
-                                   reply.send({"", wait_view(end, "saved it")});
-                                 }));
+      reply->on_gone(
+          cluster.ask(WatchIdentityChange{made.id, *wait->wanted, wait->timeout},
+                      [reply](const Result<QueryEnd>& end) { reply.send({"", wait_view(end, "saved it")}); }));
     };
     cluster_.ask_any(std::move(command), done, nullptr);
   }

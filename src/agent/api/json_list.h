@@ -61,7 +61,7 @@ inline http::BodyWriter json_with_list(const api::Shape& shape, const void* answ
 
 // An answer whose `list` has the views of these items.
 template <class Answer, class Row, class Item, class View>
-Slices<Answer> sliced(const std::type_identity_t<Answer>& answer, std::vector<Row> Answer::*list,
+Slices<Answer> sliced(const std::type_identity_t<Answer>& answer, std::vector<Row> Answer::* list,
                       std::shared_ptr<const std::vector<Item>> items, View view) {
   static_assert(std::is_convertible_v<decltype(view(items->front())), std::optional<Row>>);
   return {
@@ -69,7 +69,7 @@ Slices<Answer> sliced(const std::type_identity_t<Answer>& answer, std::vector<Ro
 }
 
 template <class Answer, class Row, class Item, class View>
-Slices<Answer> sliced(const std::type_identity_t<Answer>& answer, std::vector<Row> Answer::*list,
+Slices<Answer> sliced(const std::type_identity_t<Answer>& answer, std::vector<Row> Answer::* list,
                       std::vector<Item> items, View view) {
   return sliced(answer, list, std::make_shared<const std::vector<Item>>(std::move(items)), std::move(view));
 }

@@ -34,10 +34,9 @@ class CommandAttempt final : public Attempt {
   void start(Done done) override {
     if (run_.empty()) return done({Health::critical, "there is no program to run"});
     Job job{with_path(run_), {}, {}, timeout_, kCommandMercy / 2};
-    program_ = Program::start(loop_, ProbeTools::of(loop_).starter(), std::move(job),
-                              [this, done = std::move(done)](const Ended& ended) {
-                                done({health_of_exit(ended), describe_end(ended)});
-                              });
+    program_ = Program::start(
+        loop_, ProbeTools::of(loop_).starter(), std::move(job),
+        [this, done = std::move(done)](const Ended& ended) { done({health_of_exit(ended), describe_end(ended)}); });
   }
 
   Probed out_of_time() const override { return {Health::critical, too_slow()}; }

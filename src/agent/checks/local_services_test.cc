@@ -96,7 +96,7 @@ TEST_F(LocalServicesTest, survive_a_restart) {
   ASSERT_TRUE(services_->report("service:web", Health::passing, "3 jobs"));
   EXPECT_TRUE(is_published_as(Health::passing));
   start();
-  struct stat status {};
+  struct stat status{};
   ASSERT_EQ(::stat(file().c_str(), &status), 0);
   EXPECT_EQ(status.st_mode & 0777, 0600u);
   services_->configure({});

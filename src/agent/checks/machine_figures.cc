@@ -50,7 +50,7 @@ double part_left(const MemoryFigures& memory) {
 }  // namespace
 
 DiskFigures read_disk(std::string path) {
-  struct statvfs disk {};
+  struct statvfs disk{};
   while (::statvfs(path.c_str(), &disk) != 0) {
     if (errno != ENOENT || path == "/" || path == ".") return {"it does not work: " + net::system_message(errno)};
     const std::size_t slash = path.rfind('/');

@@ -17,7 +17,7 @@ namespace hearsay::agent {
 namespace {
 
 bool is_pipe(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   return ::stat(path.c_str(), &status) == 0 && S_ISFIFO(status.st_mode);
 }
 
@@ -41,7 +41,7 @@ void read_keyring(Loaded& loaded) {
                   "[\"...\", \"...\"]");
   }
   config.node.crypto.keys = std::move(keyring.keys);
-  struct stat status {};
+  struct stat status{};
   if (::stat(config.keyring_file.c_str(), &status) == 0 && (status.st_mode & (S_IRGRP | S_IROTH)) != 0) {
     loaded.warnings.push_back(config.keyring_file + " holds keys and can be read by others: chmod 600 it");
   }

@@ -220,7 +220,7 @@ Written read_one(const std::string& path) {
     return none;
   }
   Written out = read_config_text(*text, path);
-  struct stat status {};
+  struct stat status{};
   if (!text->empty() || ::stat(path.c_str(), &status) != 0) return out;
   if (S_ISFIFO(status.st_mode)) {  // such as `<(make-config)`
     out.empty_files = {{EmptyFile::Why::read_before,

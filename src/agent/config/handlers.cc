@@ -55,7 +55,7 @@ Read check_program(const std::vector<std::string>& run) {
                                                                          program.substr(program.rfind('/') + 1) +
                                                                          "\"; no shell looks for it"};
   }
-  struct stat status {};
+  struct stat status{};
   if (::stat(program.c_str(), &status) != 0) {
     const bool has_words = program.contains(' ');
     return ValueError{"there is no program " + program,

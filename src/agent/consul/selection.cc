@@ -40,7 +40,7 @@ bool is_wanted_node(const Context& context, const Call& call, const Member& node
 
 template <class Row>
 void sort_by_distance(const Context& context, const Call& call, std::vector<const Row*>& rows,
-                      std::string Row::*member) {
+                      std::string Row::* member) {
   const std::string near = value_of(call.request, "near");
   if (near.empty()) return;
   const std::string from = near == "_agent" ? context.self : near;

@@ -45,8 +45,8 @@ std::string_view colour_of(LogLevel level) {
 }
 
 bool are_same_file(int a, int b) {
-  struct stat first {};
-  struct stat second {};
+  struct stat first{};
+  struct stat second{};
   return ::fstat(a, &first) == 0 && ::fstat(b, &second) == 0 && first.st_dev == second.st_dev &&
          first.st_ino == second.st_ino;
 }
@@ -54,7 +54,7 @@ bool are_same_file(int a, int b) {
 // systemd names the stream that it has connected to the journal. A shell in between may have redirected ours.
 bool is_journal(int fd) {
   const char* stream = std::getenv("JOURNAL_STREAM");
-  struct stat file {};
+  struct stat file{};
   return stream != nullptr && ::fstat(fd, &file) == 0 && stream == std::format("{}:{}", file.st_dev, file.st_ino);
 }
 

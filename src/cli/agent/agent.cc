@@ -29,10 +29,7 @@ CLI::Option* add_setting(CLI::App& app, AgentOptions& options, const std::string
                          const char* type, const char* help) {
   return app
       .add_option_function<std::string>(
-          flag,
-          [&options, flag, key](const std::string& value) {
-            options.settings.push_back({key, flag, value});
-          },
+          flag, [&options, flag, key](const std::string& value) { options.settings.push_back({key, flag, value}); },
           help)
       ->type_name(type);
 }

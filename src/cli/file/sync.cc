@@ -40,7 +40,7 @@ class AgentFiles final : public FileContents {
 
   bool is_in(const std::string& path, const std::string& value) override {
     const auto file = api::parse<api::FileInfo>(value);
-    struct stat now {};
+    struct stat now{};
     if (::stat(path.c_str(), &now) != 0 || std::cmp_not_equal(now.st_size, file.size) ||
         (now.st_mode & 0777) != mode_of_file(file))
       return false;

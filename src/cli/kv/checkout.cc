@@ -115,7 +115,7 @@ class CheckoutReader {
     if (const auto error = fault_of_kv_key(path)) return unusable(path, "cannot be a key: " + error->cause);
     if (path.starts_with("..")) return unusable(path, "begins with \"..\", as only the files of a sync may");
     if (auto checked = check_link(path); !checked) return checked;
-    struct stat status {};
+    struct stat status{};
     if (::stat((root_ / path).c_str(), &status) != 0)
       return disk::io_error("cannot read " + path, errno, "directory");
     if (S_ISDIR(status.st_mode)) return read_directory(path + "/", readers & (status.st_mode << 2));

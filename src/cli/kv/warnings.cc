@@ -17,7 +17,7 @@ void warn_of_put_dir(const ApiClient& client, const std::string& dir, const std:
   for (const api::KvChange& change : changes) {
     written.insert(change.key);
     const std::string path = change.key.substr(prefix.size());
-    struct stat status {};
+    struct stat status{};
     if (("/" + path + "/").contains("/.git/")) {
       of_git.push_back(path);
     } else if (::stat((dir + path).c_str(), &status) == 0 && (status.st_mode & (S_IXUSR | S_IROTH)) != S_IROTH) {

@@ -45,8 +45,7 @@ std::string read_leader_status(const ApiClient& client, const std::string& name)
 
 bool mentions(const LeaderNote& note, const std::string& member) {
   std::string words = " " + note.text + " ";
-  std::ranges::replace_if(
-      words, [](char letter) { return letter == ',' || letter == ';'; }, ' ');
+  std::ranges::replace_if(words, [](char letter) { return letter == ',' || letter == ';'; }, ' ');
   return words.contains(" " + member + " ");
 }
 

@@ -33,9 +33,7 @@ void declare_sim_cluster(CLI::App& app, ClusterOptions& options) {
   add_plan_options(app, options.plan);
   app.add_option_function<std::vector<std::string>>(
          "--figures",
-         [&options](const auto& names) {
-           options.plan.values.push_back({"measure.figures", "--figures", names});
-         },
+         [&options](const auto& names) { options.plan.values.push_back({"measure.figures", "--figures", names}); },
          "show only these, by their names in --format json; repeatable")
       ->type_name("NAME,...")
       ->delimiter(',');

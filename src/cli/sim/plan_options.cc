@@ -13,9 +13,8 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
       ->type_name("");
   app.add_option("--config", plan.agent_file, "an agent's configuration: its knobs are tried")->type_name("FILE");
   const auto add_key = [&](const char* flag, const char* key, const char* type, const char* help) {
-    add_each(app, flag, type, help, [&plan, flag, key](const std::string& value) {
-      plan.values.push_back({key, flag, value});
-    });
+    add_each(app, flag, type, help,
+             [&plan, flag, key](const std::string& value) { plan.values.push_back({key, flag, value}); });
   };
   const auto add_switch = [&](const char* flag, const char* key, const char* help) {
     const auto take = [&plan, flag, key] { plan.values.push_back({key, flag, "true"}); };

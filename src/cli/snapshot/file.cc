@@ -75,7 +75,7 @@ Result<void> SnapshotWriter::finish() { return add(sum_line_of(sha256_)); }
 
 Result<SnapshotReader> SnapshotReader::open(const std::string& path, const std::function<void(double)>& progress) {
   net::Fd fd(::open(path == "-" ? "/dev/stdin" : path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  struct stat status {};
+  struct stat status{};
   if (!fd.valid() || ::fstat(fd.get(), &status) != 0)
     return fail(Errc::io, "cannot read " + path + ": " + std::system_category().message(errno),
                 "check the path, and who may read it");

@@ -30,9 +30,11 @@ bool is_restored(const StoredKey& saved, const StoredKey& present) {
 // As after a restore that was interrupted between two siblings.
 bool is_part_of(const StoredKey& present, const StoredKey& saved) {
   return present.values.size() < saved.values.size() &&
-         std::ranges::all_of(present.values, [&](const StoredValue& value) {
-           return std::ranges::count(saved.values, value.bytes, &StoredValue::bytes) > 0;
-         });
+         std::ranges::all_of(
+             present.values,
+             [&](const StoredValue& value) {
+               return std::ranges::count(saved.values, value.bytes, &StoredValue::bytes) > 0;
+             });
 }
 
 std::uint64_t signed_at(const StoredKey& key) {

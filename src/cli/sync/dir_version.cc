@@ -22,7 +22,7 @@ Failure<Error> write_error(const std::string& what, int error) {
 
 // None: there is no such file.
 std::optional<struct stat> status_at(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return std::nullopt;
   return status;
 }
@@ -34,7 +34,7 @@ std::chrono::nanoseconds modified_of(const struct stat& status) {
 // Gives a new file the mode and group of the previous version. Returns 0 or errno.
 int put_rights(int fd, const struct stat& before, mode_t least = 0) {
   mode_t mode = (before.st_mode & 0777) | least;
-  struct stat now {};
+  struct stat now{};
   if (::fstat(fd, &now) != 0) return errno;
   // If the group cannot be kept, the new group gets no access. Only root may change a file's owner.
   const bool same_group = now.st_gid == before.st_gid || ::fchown(fd, now.st_uid, before.st_gid) == 0;

@@ -368,8 +368,8 @@ Result<void> LinkedDir::switch_to_fallback() {
 }
 
 bool LinkedDir::is_lost() const {
-  struct stat here {};
-  struct stat ours {};
+  struct stat here{};
+  struct stat ours{};
   return ::stat((fs::path(path_) / kLock).c_str(), &here) != 0 || ::fstat(lock_.get(), &ours) != 0 ||
          here.st_dev != ours.st_dev || here.st_ino != ours.st_ino;
 }

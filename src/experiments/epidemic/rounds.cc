@@ -108,7 +108,8 @@ class Rounds {
       } else if constexpr (kFanout == 2) {
         const std::uint32_t first = draw.other_than(caller, nodes);
         std::uint32_t second = draw.other_than(caller, nodes);
-        while (second == first) [[unlikely]] second = draw.other_than(caller, nodes);
+        while (second == first) [[unlikely]]
+          second = draw.other_than(caller, nodes);
         contact(caller, caller_knows, first);
         contact(caller, caller_knows, second);
       } else {

@@ -23,12 +23,12 @@ struct Key {
 };
 
 template <class T>
-Key plan_row(std::string_view key, T sim::ClusterPlan::*member, MaybeError (*read)(const Given&, T&)) {
+Key plan_row(std::string_view key, T sim::ClusterPlan::* member, MaybeError (*read)(const Given&, T&)) {
   return {key, [=](sim::ClusterPlan& plan, const Given& given) { return read(given, plan.*member); }};
 }
 
 template <class T, class Network>
-Key network_row(std::string_view key, T Network::*member, MaybeError (*read)(const Given&, T&)) {
+Key network_row(std::string_view key, T Network::* member, MaybeError (*read)(const Given&, T&)) {
   return {key, [=](sim::ClusterPlan& plan, const Given& given) { return read(given, plan.network.*member); }};
 }
 

@@ -25,9 +25,9 @@ std::vector<std::uint32_t> pick_victims(const Study& study, std::uint32_t origin
   return others;
 }
 
-constexpr double Figures::*kFigures[] = {&Figures::reached,    &Figures::p50,          &Figures::p90,
-                                         &Figures::p99,        &Figures::last,         &Figures::copies,
-                                         &Figures::sent_bytes, &Figures::busiest_bytes};
+constexpr double Figures::* kFigures[] = {&Figures::reached,    &Figures::p50,          &Figures::p90,
+                                          &Figures::p99,        &Figures::last,         &Figures::copies,
+                                          &Figures::sent_bytes, &Figures::busiest_bytes};
 
 void add_to(Figures& sum, const Figures& trial) {
   for (const auto figure : kFigures) sum.*figure += trial.*figure;

@@ -102,7 +102,7 @@ void print_averaging(const AveragingFindings& found, Terminal& terminal) {
       (holds ? terminal.paint(Style::good, "they agree") : terminal.paint(Style::bad, "they do not agree")) +
       ".\n");
   Table curve({"Round", "Error", "Theory", ""});
-  for (std::size_t i = 0; i<found.errors.size(); i += found.errors.size()> 40 ? 2u : 1u) {
+  for (std::size_t i = 0; i < found.errors.size(); i += found.errors.size() > 40 ? 2u : 1u) {
     curve.add({{std::to_string(i)},
                {fixed_text(found.errors[i], 6)},
                {fixed_text(found.theory[i], 6)},

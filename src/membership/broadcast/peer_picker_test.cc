@@ -88,8 +88,7 @@ TEST(PickPeers, the_only_eligible_member_of_a_large_cluster_is_found) {
   Cluster cluster(1000);
   base::Rng rng(7);
   std::vector<MemberId> picked;
-  pick_peers(
-      *cluster.table, rng, 1, [](MemberId id, const table::Row&) { return id.index == 500; }, picked);
+  pick_peers(*cluster.table, rng, 1, [](MemberId id, const table::Row&) { return id.index == 500; }, picked);
   EXPECT_EQ(picked.size(), 1u);
 }
 

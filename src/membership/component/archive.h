@@ -30,8 +30,10 @@ class HashArchive {
 
  private:
   template <class T>
-  requires std::integral<T> || std::is_enum_v<T>
-  void add(T value) { hash_.add(static_cast<std::uint64_t>(value)); }
+    requires std::integral<T> || std::is_enum_v<T>
+  void add(T value) {
+    hash_.add(static_cast<std::uint64_t>(value));
+  }
   template <class Tag, class Rep>
   void add(const Strong<Tag, Rep>& id) {
     add(id.value);
@@ -81,8 +83,10 @@ class HashArchive {
     sequence(items);
   }
   template <class T>
-  requires requires(T& part, HashArchive& archive) { part.fields(archive); }
-  void add(T& part) { part.fields(*this); }
+    requires requires(T& part, HashArchive& archive) { part.fields(archive); }
+  void add(T& part) {
+    part.fields(*this);
+  }
   template <class Items>
   void sequence(Items& items) {
     add(items.size());

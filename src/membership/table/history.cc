@@ -48,8 +48,10 @@ struct AsNumbers {
     (field(fields), ...);
   }
   template <class T>
-  requires std::is_scalar_v<T>
-  void field(T& value) { value = static_cast<T>(number(static_cast<std::uint64_t>(value))); }
+    requires std::is_scalar_v<T>
+  void field(T& value) {
+    value = static_cast<T>(number(static_cast<std::uint64_t>(value)));
+  }
   void field(Duration& duration) {
     auto count = duration.count();
     field(count);

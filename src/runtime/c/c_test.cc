@@ -128,7 +128,7 @@ TEST_F(CInterface, a_null_pointer_is_an_error_that_names_the_parameter) {
 }
 
 TEST_F(CInterface, wrong_options_are_named) {
-  const auto refusal = [](auto hearsay_options::*option, auto value) {
+  const auto refusal = [](auto hearsay_options::* option, auto value) {
     hearsay_options options = on_loopback("bob");
     options.*option = value;
     hearsay_host* host = nullptr;

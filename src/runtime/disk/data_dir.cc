@@ -67,7 +67,7 @@ Result<std::string> belongs_to_us(const std::string& path, const std::string& se
   }
   // Everybody may write to the directory, so we trust only files of this user and root.
   for (const char* name : kBelieved) {
-    struct stat status {};
+    struct stat status{};
     if (::fstatat(directory, name, &status, AT_SYMLINK_NOFOLLOW) != 0) continue;
     if (status.st_uid == 0 || status.st_uid == ::geteuid()) continue;
     return fail(Errc::refused,
@@ -459,7 +459,7 @@ Result<std::optional<Value>> DataDir::load(const char* name, Result<Value> (*dec
     if (errno == ELOOP) return damaged("it is a link");
     return io_error("cannot read " + file, errno, setting_);
   }
-  struct stat status {};
+  struct stat status{};
   if (::fstat(fd.get(), &status) != 0) return io_error("cannot read " + file, errno, setting_);
   if (!S_ISREG(status.st_mode) || status.st_size > bytes_max) return damaged("it is too large or not a file");
   std::string text(static_cast<std::size_t>(status.st_size), '\0');

@@ -29,7 +29,7 @@ int write_synced(int directory, const std::string& name, const std::string& repl
   const int fd = ::openat(directory, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (fd < 0) return errno;
   // If root runs an agent by hand, the service's user must still be able to read the file afterwards.
-  struct stat old {};
+  struct stat old{};
   if (::geteuid() == 0 && ::fstatat(directory, replaced.c_str(), &old, AT_SYMLINK_NOFOLLOW) == 0 &&
       ::fchown(fd, old.st_uid, old.st_gid) != 0) {
     // Then it is root's.
@@ -114,7 +114,7 @@ Result<std::string> read_text_file(const std::string& path) { return without_byt
 Result<std::string> read_trusted_file(const std::string& path) {
   // The open file is checked, because its name may get another file meanwhile. Opening a pipe must not wait.
   const net::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  struct stat status {};
+  struct stat status{};
   if (file.get() < 0 || ::fstat(file.get(), &status) != 0 || ::fcntl(file.get(), F_SETFL, 0) != 0)
     return cannot_open(path, errno);
   if (S_ISDIR(status.st_mode)) return not_a_file(path);
@@ -158,7 +158,7 @@ Result<void> remove_file(const std::string& path, std::string_view elsewhere) {
 }
 
 bool is_mounted_file(const std::string& path) {
-  struct statx status {};
+  struct statx status{};
   return ::statx(AT_FDCWD, path.c_str(), 0, STATX_TYPE, &status) == 0 && S_ISREG(status.stx_mode) &&
          (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
 }
@@ -166,7 +166,7 @@ bool is_mounted_file(const std::string& path) {
 bool move_over(const std::string& from, const std::string& to) {
   if (!is_mounted_file(to)) return ::rename(from.c_str(), to.c_str()) == 0;
   const net::Fd source(::open(from.c_str(), O_RDONLY | O_CLOEXEC));
-  struct stat status {};
+  struct stat status{};
   if (!source.valid() || ::fstat(source.get(), &status) != 0) return false;
   const net::Fd target(::open(to.c_str(), O_WRONLY | O_CLOEXEC));
   if (!target.valid()) return false;
@@ -185,7 +185,7 @@ Result<void> save_json_file(const std::string& path, std::string json, bool keep
                             std::string_view elsewhere) {
   const bool overwrites = keep_rights || is_mounted_file(path) || !may_write(directory_of(resolved(path)));
   const net::Fd file(overwrites ? ::open(path.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC) : -1);
-  struct stat before {};
+  struct stat before{};
   if (file.get() < 0 || ::fstat(file.get(), &before) != 0 || !S_ISREG(before.st_mode))
     return replace_file(path, json, elsewhere);
   // Blanks cover the old text, so the file is valid before it is cut.

@@ -30,8 +30,8 @@ net::Fd open_keyring_lock(const std::string& path) {
 }
 
 bool is_same_inode(const net::Fd& file, const net::Fd& other) {
-  struct stat first {};
-  struct stat second {};
+  struct stat first{};
+  struct stat second{};
   return ::fstat(file.get(), &first) == 0 && ::fstat(other.get(), &second) == 0 && first.st_dev == second.st_dev &&
          first.st_ino == second.st_ino;
 }

@@ -498,7 +498,7 @@ Failure<Error> KvFile::make_failure(std::string_view cannot, const Connection& f
 }
 
 Result<KvFile::Pieces> KvFile::load() {
-  struct stat status {};
+  struct stat status{};
   if (::lstat(path_.c_str(), &status) != 0) {
     if (errno == ENOENT) return Pieces();
     return io_error("cannot read " + path_, errno, setting_);
@@ -517,7 +517,7 @@ Result<KvFile::Pieces> KvFile::read() {
   }
   // SQLite needs to create a file that readers and writers share, which fails on a full or read-only disk. So no
   // other program has the file open, and we can read it without the shared one.
-  struct stat status {};
+  struct stat status{};
   const std::string log = path_ + "-wal";
   if (::stat(log.c_str(), &status) == 0 && status.st_size > 0) {
     const Connection file(path_, SQLITE_OPEN_READONLY, "unix-none");
@@ -585,7 +585,7 @@ Result<void> KvFile::write_once(const KvToKeep& what) {
 
 // SQLite moves the log's contents into the file, but not beyond what another program still reads.
 void KvFile::look_at_log() {
-  struct stat log {};
+  struct stat log{};
   if (::stat((path_ + "-wal").c_str(), &log) != 0) return;
   if (log.st_size <= kLogKeptBytes) has_warned_ = false;
   if (log.st_size <= kLogBytesMax || has_warned_ || !writer_->file().is_log_held()) return;

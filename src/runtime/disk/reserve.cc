@@ -19,7 +19,7 @@ constexpr std::uint64_t kFreeBytesForReserve = 4 * Reserve::kBytes;
 bool has_room_for_reserve(const std::string& path) {
   const std::size_t slash = path.rfind('/');
   const std::string directory = slash == std::string::npos ? "." : path.substr(0, slash + 1);
-  struct statvfs disk {};
+  struct statvfs disk{};
   return ::statvfs(directory.c_str(), &disk) == 0 &&
          std::uint64_t{disk.f_bavail} * disk.f_frsize >= kFreeBytesForReserve;
 }
@@ -34,7 +34,7 @@ void Reserve::maybe_fill() {
 
 bool Reserve::release_part() {
   const net::Fd file(::open(path_.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC));
-  struct stat status {};
+  struct stat status{};
   if (!file.valid() || ::fstat(file.get(), &status) != 0 || status.st_size == 0) return false;
   is_whole_ = false;
   const off_t rest = std::max<off_t>(std::min(status.st_size, kBytes) - kReservePartBytes, 0);

@@ -40,8 +40,8 @@ Writers writers_of(const Rights& directory, const Identity& we) {
 }
 
 std::optional<Writers> writers_of(int directory) {
-  struct stat status {};
-  struct stat above {};
+  struct stat status{};
+  struct stat above{};
   if (::fstat(directory, &status) != 0) return std::nullopt;
   // The parent of a mount point is on another file system. If we may not look at the parent, we assume an ordinary
   // directory.

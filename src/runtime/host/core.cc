@@ -34,14 +34,12 @@ Core::Core(asio::io_context& loop, HostOptions& options)
 }
 
 void Core::announce_address() {
-  command(
-      [&](CommandId id) {
-        return ChangeAddress{id, advertiser_.advertised(), advertiser_.also_at()};
-      },
-      [this](const Result<std::uint32_t>& told) {
-        if (!told && !lifetime_.is_stopping())
-          callbacks_->log(LogLevel::error, "the others are not told the new address: " + describe(told.error()));
-      });
+  command([&](CommandId id) { return ChangeAddress{id, advertiser_.advertised(), advertiser_.also_at()}; },
+          [this](const Result<std::uint32_t>& told) {
+            if (!told && !lifetime_.is_stopping())
+              callbacks_->log(LogLevel::error,
+                              "the others are not told the new address: " + describe(told.error()));
+          });
 }
 
 NodeInfo Core::info() {
@@ -107,15 +105,12 @@ void Core::why(std::string member, std::function<void(Result<Explanation>)> done
   const auto answer = std::make_shared<Result<Explanation>>(Failure(stopped()));
   const std::uint64_t id = next_command_;
   explained_.emplace(id, answer);
-  command(
-      [&](CommandId command_id) {
-        return Why{command_id, std::move(member)};
-      },
-      [this, id, answer, done = std::move(done)](const Result<std::uint32_t>& end) {
-        explained_.erase(id);
-        if (!end) *answer = Failure(end.error());
-        done(std::move(*answer));
-      });
+  command([&](CommandId command_id) { return Why{command_id, std::move(member)}; },
+          [this, id, answer, done = std::move(done)](const Result<std::uint32_t>& end) {
+            explained_.erase(id);
+            if (!end) *answer = Failure(end.error());
+            done(std::move(*answer));
+          });
 }
 
 void Core::use(const std::function<void(Node&, Now)>& work) {

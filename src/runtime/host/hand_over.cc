@@ -124,11 +124,8 @@ void Core::hand_over_identities(const std::shared_ptr<Ending>& ending) {
                              "start this member again, or repeat the change at another admitter"});
     };
     ending->begin_part();
-    command(
-        [&](CommandId id) {
-          return Ask(id, WatchIdentityChange{change, {false, 2}, kHandOverWithin});
-        },
-        Waiting{on_end, nullptr});
+    command([&](CommandId id) { return Ask(id, WatchIdentityChange{change, {false, 2}, kHandOverWithin}); },
+            Waiting{on_end, nullptr});
   }
 }
 

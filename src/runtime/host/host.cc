@@ -323,9 +323,7 @@ void Host::set_tags(Tags tags, Done done) {
 
 void Host::change_tags(Tags set, std::vector<std::string> remove, Done done) {
   impl_->command(
-      [set = std::move(set), remove = std::move(remove)](CommandId id) {
-        return ChangeTags{id, set, remove};
-      },
+      [set = std::move(set), remove = std::move(remove)](CommandId id) { return ChangeTags{id, set, remove}; },
       std::move(done));
 }
 
@@ -345,11 +343,8 @@ void Host::why(std::string member, std::function<void(Result<Explanation>)> done
 }
 
 void Host::force_leave(std::string name, bool prune, Done done) {
-  impl_->command(
-      [name = std::move(name), prune](CommandId id) {
-        return ForceLeave{id, name, prune};
-      },
-      std::move(done));
+  impl_->command([name = std::move(name), prune](CommandId id) { return ForceLeave{id, name, prune}; },
+                 std::move(done));
 }
 
 std::function<void()> Host::ask_any(std::any command, AnyDone done, AnyPart part) {

@@ -163,9 +163,8 @@ TEST(host, some_tags_are_changed_and_the_others_stay) {
   }));
   const Tags changed{{"role", "db"}, {"zone", "a"}, {"new", "1"}};
   EXPECT_EQ(a->info().self.tags, changed);
-  const auto refused = await([&](Host::Done done) {
-    a->change_tags({{"x", std::string(600, 'x')}}, {"zone"}, std::move(done));
-  });
+  const auto refused =
+      await([&](Host::Done done) { a->change_tags({{"x", std::string(600, 'x')}}, {"zone"}, std::move(done)); });
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, Errc::too_large);
   EXPECT_EQ(a->info().self.tags, changed) << "all or nothing";
@@ -437,9 +436,8 @@ TEST(host, a_subscription_begins_with_the_members_and_misses_no_change_and_tells
   std::atomic<bool> stop = false;
   std::thread writer([&] {
     for (int round = 1; !stop; ++round) {
-      EXPECT_TRUE(await([&](Host::Done done) {
-        a->set_tags({{"round", std::to_string(round)}}, std::move(done));
-      }));
+      EXPECT_TRUE(
+          await([&](Host::Done done) { a->set_tags({{"round", std::to_string(round)}}, std::move(done)); }));
     }
   });
   for (int i = 0; i < 50; ++i) {

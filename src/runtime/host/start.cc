@@ -114,23 +114,20 @@ void Core::look_for_seeds() {
   std::vector<std::string> peers(
       seeds_.begin(), seeds_.begin() + static_cast<std::ptrdiff_t>(std::min(seeds_.size(), kJoinPeersMax)));
   callbacks_->log(LogLevel::info, "joining " + base::listed(peers));
-  command(
-      [&](CommandId id) {
-        return Join{id, peers};
-      },
-      [this, asked = peers.size()](const Result<std::uint32_t>& joined) {
-        if (lifetime_.is_stopping()) return;
-        if (joined) {
-          callbacks_->log(LogLevel::info, "joined the cluster: " + std::to_string(*joined) + " of " +
-                                              std::to_string(asked) + (asked == 1 ? " peer" : " peers") +
-                                              " answered");
-        } else if (joined.error().code == Errc::invalid_argument) {
-          callbacks_->log(LogLevel::info, joined.error().cause + "; others may join it");
-        } else {
-          callbacks_->log(LogLevel::warning,
-                          "could not join: " + describe(joined.error()) + "; retrying at increasing intervals");
-        }
-      });
+  command([&](CommandId id) { return Join{id, peers}; },
+          [this, asked = peers.size()](const Result<std::uint32_t>& joined) {
+            if (lifetime_.is_stopping()) return;
+            if (joined) {
+              callbacks_->log(LogLevel::info, "joined the cluster: " + std::to_string(*joined) + " of " +
+                                                  std::to_string(asked) + (asked == 1 ? " peer" : " peers") +
+                                                  " answered");
+            } else if (joined.error().code == Errc::invalid_argument) {
+              callbacks_->log(LogLevel::info, joined.error().cause + "; others may join it");
+            } else {
+              callbacks_->log(LogLevel::warning,
+                              "could not join: " + describe(joined.error()) + "; retrying at increasing intervals");
+            }
+          });
 }
 
 }  // namespace hearsay::host

@@ -37,7 +37,7 @@ Result<Source> Source::standard_input() {
 }
 
 Result<Source> Source::of(net::Fd fd, const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (!fd.valid() || ::fstat(fd.get(), &status) != 0) {
     return fail(Errc::io, "cannot read " + path + ": " + net::system_message(errno),
                 "check the path and its permissions");
@@ -65,7 +65,7 @@ Result<std::string> Source::read(std::size_t most, int cancel_fd) {
     if (got > 0) done += static_cast<std::size_t>(got);
   }
   bytes.resize(done);
-  struct stat now {};
+  struct stat now{};
   if (S_ISREG(before_.st_mode) && ::fstat(fd_.get(), &now) == 0 &&
       (now.st_size != before_.st_size || now.st_mtim.tv_sec != before_.st_mtim.tv_sec ||
        now.st_mtim.tv_nsec != before_.st_mtim.tv_nsec)) {
@@ -105,7 +105,7 @@ Destination::~Destination() {
 }
 
 Result<void> Destination::commit(std::uint32_t mode) {
-  struct stat old {};
+  struct stat old{};
   if (::stat(path_.c_str(), &old) == 0 && ::fchown(fd(), old.st_uid, old.st_gid) != 0 &&
       ::fchown(fd(), static_cast<uid_t>(-1), old.st_gid) != 0) {
     // The file then belongs to this user and its group, like a new one.

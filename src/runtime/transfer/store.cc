@@ -32,7 +32,7 @@ std::string entry_of(const files::Contents& contents, const char* ending = "") {
 }
 
 std::uint64_t size_of(int fd) {
-  struct stat status {};
+  struct stat status{};
   return ::fstat(fd, &status) == 0 ? static_cast<std::uint64_t>(status.st_size) : 0;
 }
 
@@ -102,8 +102,8 @@ Result<std::shared_ptr<Store>> Store::open(const std::string& dir) {
 
 Result<void> Store::restore_directory() {
   const std::lock_guard lock(room_mutex_);
-  struct stat named {};
-  struct stat ours {};
+  struct stat named{};
+  struct stat ours{};
   if (::stat(dir_.c_str(), &named) == 0 && ::fstat(fd_.get(), &ours) == 0 && named.st_dev == ours.st_dev &&
       named.st_ino == ours.st_ino)
     return {};
@@ -143,7 +143,7 @@ std::set<wire::FileHash> Store::ids() const {
 }
 
 std::optional<std::uint64_t> Store::whole_size(const wire::FileHash& id) const {
-  struct stat status {};
+  struct stat status{};
   if (::fstatat(fd_.get(), files::to_hex(id).c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) return std::nullopt;
   return static_cast<std::uint64_t>(status.st_size);
 }
@@ -218,7 +218,7 @@ Error Store::disk_full(std::uint64_t lacking) const {
 }
 
 std::optional<Store::Shortage> Store::shortage(std::uint64_t more) const {
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (::fstatvfs(fd_.get(), &disk) != 0)
     return Shortage{UINT64_MAX, Result<void>(make_failure("find the free space", errno)).error()};
   const std::uint64_t whole = disk.f_blocks * disk.f_frsize;

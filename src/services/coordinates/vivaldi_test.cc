@@ -94,10 +94,8 @@ TEST(Vivaldi, estimates_become_as_good_as_serfs) {
     EXPECT_LE(wrong.most, most) << what;
   };
   const auto apart = [](double x, double y) { return nanoseconds(std::lround(1e7 * std::hypot(x, y))); };
-  expect(
-      "a line", 10, [](int a, int b) { return (b - a) * milliseconds(10); }, 0.0031, 0.013);
-  expect(
-      "a grid", 25, [&](int a, int b) { return apart(a % 5 - b % 5, a / 5 - b / 5); }, 0.0016, 0.023);
+  expect("a line", 10, [](int a, int b) { return (b - a) * milliseconds(10); }, 0.0031, 0.013);
+  expect("a grid", 25, [&](int a, int b) { return apart(a % 5 - b % 5, a / 5 - b / 5); }, 0.0016, 0.023);
   const Truth two_places = [](int a, int b) { return milliseconds((a < 12) == (b < 12) ? 1 : 11); };
   expect("two places", 25, two_places, 0.00006, 0.0005);
   // One node has a slow line. No point on a plane is that far from all others.

@@ -19,8 +19,7 @@ class RolloutBystanders : public tests::ComponentFixture {
     return facts.bystanders.at("n2").state;
   }
   void find() {
-    find_bystanders(
-        context(), former, [this](const std::string&) { return life; }, facts);
+    find_bystanders(context(), former, [this](const std::string&) { return life; }, facts);
   }
   std::uint64_t run_in(std::uint64_t incarnation) const { return incarnation << 32 | life; }
 

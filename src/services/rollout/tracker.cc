@@ -215,8 +215,7 @@ void Tracker::judge_again(const Context& context) {
   if (facts_.writer == context.config.name && !facts_.may_predate_start && !facts_.present.plan &&
       !facts_.is_present_good())
     former_.ends().date_leaves_after_own_write(facts_.prefix, written_.written());
-  find_bystanders(
-      context, former_, [&](const std::string& member) { return life_of(context, member); }, facts_);
+  find_bystanders(context, former_, [&](const std::string& member) { return life_of(context, member); }, facts_);
   facts_.awaits_records = context.now.steady < records_due_;
   facts_.awaits_late_records = context.now.steady < late_records_due_;
   verdicts_ = judge(facts_);

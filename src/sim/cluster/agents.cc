@@ -181,8 +181,7 @@ CommandId Agents::command(Place place, const std::function<Command(CommandId)>& 
 }
 
 CommandId Agents::ask(Place place, std::any what, Done done) {
-  return command(
-      place, [&](CommandId id) { return Ask(id, std::move(what)); }, std::move(done));
+  return command(place, [&](CommandId id) { return Ask(id, std::move(what)); }, std::move(done));
 }
 
 void Agents::on_refused(Place place, const Error& error) {

@@ -113,9 +113,7 @@ std::string Recorder::replay(const Node* original) const {
   for (const Entry& entry : entries_) {
     ++number;
     std::visit(Overloaded{
-                   [&](const OwnedDatagram& input) {
-                     feed(node, entry.now, Datagram{input.from, input.bytes});
-                   },
+                   [&](const OwnedDatagram& input) { feed(node, entry.now, Datagram{input.from, input.bytes}); },
                    [&](const OwnedData& input) {
                      feed(node, entry.now, StreamInput{StreamData{input.stream, input.bytes}});
                    },

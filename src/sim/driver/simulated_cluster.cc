@@ -425,9 +425,8 @@ void SimulatedCluster::perform(Place place, const ResolveName& resolve) {
 void SimulatedCluster::perform(Place place, const SaveKeys& save) {
   if (driver_ != nullptr) return driver_->save(place, save);
   actors_[place].config.crypto.keys = save.keys;
-  arrive(place, kDiskDelay, [this, place, call = save.call](Actor& actor) {
-    tell(actor, place, Recorder::Answer{call, Saved{}});
-  });
+  arrive(place, kDiskDelay,
+         [this, place, call = save.call](Actor& actor) { tell(actor, place, Recorder::Answer{call, Saved{}}); });
 }
 
 void SimulatedCluster::perform(Place place, const SaveKv& save) {

@@ -34,8 +34,7 @@ class VotedLeader final : public Feature {
     if (const auto* keep = notice.as<KeepVote>()) {
       SimulatedDisk& disk = agents_.disk(place);
       const auto done = [this, place, number = keep->number] { agents_.ask(place, VoteKept{kLed, number}); };
-      disk.write(
-          "vote", [&disk, vote = keep->vote] { disk.directory.vote = vote; }, done);
+      disk.write("vote", [&disk, vote = keep->vote] { disk.directory.vote = vote; }, done);
     }
     if (const auto* changed = notice.as<LeaderChanged>(); changed != nullptr && changed->leader.name == kLed) {
       if (std::exchange(seen_epochs_[place], changed->leader.epoch) > changed->leader.epoch)

@@ -89,9 +89,8 @@ class AnsweredQueries final : public Feature {
   void handle(Place place, const QueryAsked& asked) {
     if (!handled_[place].insert(asked.payload).second)
       agents_.found(place, "a query is handled once", asked.line());
-    agents_.later(place, std::chrono::milliseconds(1) + rng_.within(std::chrono::seconds(5)), [this, place, asked] {
-      agents_.ask(place, AnswerQuery{asked.ticket, asked.payload});
-    });
+    agents_.later(place, std::chrono::milliseconds(1) + rng_.within(std::chrono::seconds(5)),
+                  [this, place, asked] { agents_.ask(place, AnswerQuery{asked.ticket, asked.payload}); });
   }
 
   base::Rng rng_;

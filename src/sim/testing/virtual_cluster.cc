@@ -67,11 +67,8 @@ class VirtualMember final : public Membership {
     };
   }
   void change_tags(Tags set, std::vector<std::string> remove, Done done) override {
-    give(
-        [&](CommandId id) {
-          return ChangeTags{id, std::move(set), std::move(remove)};
-        },
-        ended_by(std::move(done)));
+    give([&](CommandId id) { return ChangeTags{id, std::move(set), std::move(remove)}; },
+         ended_by(std::move(done)));
   }
   void leave(Done done) override {
     give([](CommandId id) { return Leave{id}; }, ended_by(std::move(done)));

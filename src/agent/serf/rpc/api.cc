@@ -12,9 +12,8 @@ namespace {
 constexpr unsigned kWarningsPerMinute = 10;
 
 template <class Runner, class Body>
-concept Runs = requires(Runner& runner, const rpc::Client& client, const Body& body) {
-  runner.run(client, 0, body);
-};
+concept Runs =
+    requires(Runner& runner, const rpc::Client& client, const Body& body) { runner.run(client, 0, body); };
 
 }  // namespace
 
