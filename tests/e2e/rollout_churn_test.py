@@ -153,7 +153,7 @@ def test_going_back_succeeds_although_the_crash_of_a_new_machine_has_halted_the_
 
 def found_cluster_with_roles(fleet, tmp_path):
     """Returns its first member, and a function that adds one with the role "web" or "none"."""
-    (tmp_path / "roles.toml").write_text('[[access_role]]\nname = "web"\nwrite = ["rollout:web/"]\n'
+    (tmp_path / "roles.toml").write_text('[[access_role]]\nname = "web"\nwrite = ["rollout:web/", "service:web"]\n'
                                          '[[access_role]]\nname = "none"\nwrite = ["service:web"]\n')
     deployer = fleet.add("--config", tmp_path / "roles.toml")
     run(deployer, f"identity init --key {tmp_path}/owner.pem")
@@ -201,6 +201,28 @@ def test_a_barred_member_whose_sync_was_killed_halts_the_version_when_it_shuts_d
     wait_until("it is halted", lambda: rollout(deployer)["state"] == "halted", 60)
     assert "its trial failed or its sync was killed" in rollout(deployer)["line"]
     assert has(successor) == "1"
+
+
+def test_a_version_that_turns_a_barred_member_unhealthy_is_halted_when_its_permission_returns(fleet, tmp_path):
+    deployer, invite = found_cluster_with_roles(fleet, tmp_path)
+    check = f"echo >>{tmp_path}/checks; test ! -e {tmp_path}/sick || exit 2"
+    (tmp_path / "web.toml").write_text(f'[[service]]\nname = "web"\ncheck = {{ run = ["sh", "-c", "{check}"], interval = "1s" }}\n')
+    barred = invite("web", "--config", tmp_path / "web.toml")
+    run(deployer, "kv put web/conf 1 --wait 2")
+    fleet.sync(barred, "--healthy", "web", soak="5m")
+    wait_until("the first version is done", lambda: rollout(deployer)["good"])
+    run(deployer, "kv put web/conf 2")
+    wait_until("it has the version", lambda: has(barred) == "2" and rollout(deployer)["members"][0]["state"] == "soaking", 60)
+    # Otherwise its service would still have the time to recover from the change.
+    (tmp_path / "checks").write_text("")
+    wait_until("its sync has seen it healthy", lambda: len((tmp_path / "checks").read_text()) >= 4, 30)
+    run(deployer, f"identity certify {barred.name} --role none")
+    (tmp_path / "sick").touch()
+    wait_until("it has gone back", lambda: has(barred) == "1", 30)
+    (tmp_path / "sick").unlink()
+    run(deployer, f"identity certify {barred.name} --role web")
+    wait_until("it is halted", lambda: rollout(deployer)["state"] == "halted", 60)
+    assert "critical" in rollout(deployer)["line"] and has(barred) == "1"
 
 
 @pytest.mark.parametrize("restarts", ["nothing", "its agent", "its machine"])

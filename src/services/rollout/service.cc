@@ -78,8 +78,7 @@ void Rollouts::track_recorded_prefixes(const std::vector<std::string>& changed_k
 // Anybody can declare that a member has left, but only the member can say so in its report. A shutdown stands
 // there, too, because a new member may get that report from others, and meet no witness of the hand-over.
 Report Rollouts::report_to_publish(const Context& context, const Session& session) const {
-  Report report = own_ends_.unfinished_report(session.report().prefix).value_or(session.report());
-  if (own_ends_.may_have_failed(context.now.steady, report.prefix)) return report;
+  Report report = session.report();
   const bool shuts_down =
       life_ == Life::shutting_down &&
       (report.phase == Phase::failed || session.can_vouch_for_end(trackers_.at(report_key(report.prefix)).facts()));
@@ -114,6 +113,7 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
                   {Errc::too_large,
                    "the cluster has rollouts for " + std::to_string(kRolloutsMax) + " prefixes already", ""});
   own_ends_.on_accepted_step(step.prefix);
+  if (running != sessions_.end()) running->second.on_allowed();
   share_own_result(context, step.prefix);
   const std::string& self = context.config.name;
   const auto [place, is_new] = sessions_.try_emplace(step.prefix, self, step);
@@ -131,12 +131,14 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
 
 void Rollouts::on_command(Context& context, CommandId id, const NoteRefusedStep& refused) {
   const std::string& prefix = refused.step.prefix;
-  const bool lacked_end = own_ends_.lacks_orderly_end(prefix);
   own_ends_.on_refused_step(context.now.steady, refused.step);
-  share_own_result(context, prefix);
-  const auto session = sessions_.find(prefix);
-  if (lacked_end && !own_ends_.lacks_orderly_end(prefix) && session != sessions_.end())
-    publish(context, session->second);
+  if (const auto found = sessions_.find(prefix); found != sessions_.end() && found->second.is_going_back()) {
+    Session& session = found->second;
+    const Tracker& tracker = trackers_.at(report_key(prefix));
+    session.on_refused_step(context.now.steady, refused.step, tracker.facts(), tracker.verdicts());
+    share_own_result(context, prefix);
+    if (!session.is_going_back()) publish(context, session);
+  }
   done<NoteRefusedStep>(context, id, {});
 }
 
@@ -224,16 +226,21 @@ void Rollouts::end_barred_sessions(Context& context) {
   for (auto& [prefix, session] : sessions_) {
     const bool is_allowed = own != nullptr && trust::allows(own->role, {trust::Resource::rollout, prefix});
     if (is_allowed || session.report().is_stopped) continue;
-    own_ends_.on_barred(context.now.steady, session.report(), session.process(), session.is_healthy_in_soak());
-    share_own_result(context, prefix);
+    own_ends_.on_barred(context.now.steady, session.report());
     session.on_barred();
+    share_own_result(context, prefix);
     publish(context, session);
   }
 }
 
 void Rollouts::share_own_result(const Context& context, const std::string& prefix) {
   if (const auto found = trackers_.find(report_key(prefix)); found != trackers_.end())
-    found->second.set_lacks_own_result(context, own_ends_.lacks_orderly_end(prefix));
+    found->second.set_lacks_own_result(context, lacks_orderly_end(prefix));
+}
+
+bool Rollouts::lacks_orderly_end(const std::string& prefix) const {
+  const auto found = sessions_.find(prefix);
+  return found != sessions_.end() && (found->second.is_going_back() || found->second.has_failed_while_barred());
 }
 
 // A forbidden report stays among the published values, so it counts once the role allows it.
@@ -372,7 +379,8 @@ bool Rollouts::on_ends(Context& context, const Origin& origin, ByteView body) {
       tracker == trackers_.end() ? wire::RolloutEnds{message->key} : tracker->second.answer_ends(context, *message);
   for (const auto& [prefix, end] : own_ends_.all(context.now.steady)) {
     // Nobody believes what a barred member says about others.
-    if (report_key(prefix) == message->key) answer.members = {to_wire(context.config.name, end)};
+    if (report_key(prefix) == message->key && !lacks_orderly_end(prefix))
+      answer.members = {to_wire(context.config.name, end)};
   }
   send_answer(context, origin.stream, wire::encoded(answer));
   return true;
@@ -412,6 +420,7 @@ void Rollouts::end_deserted_trackers(const Context& context) {
   std::erase_if(trackers_, [&](const auto& entry) {
     if (!entry.second.is_deserted()) return false;
     const Facts& facts = entry.second.facts();
+    if (lacks_orderly_end(facts.prefix)) return false;  // only its session knows that
     sessions_.erase(facts.prefix);
     // They may only be cut off, and a sync may yet start on this side.
     for (const auto& [name, member] : facts.members) {

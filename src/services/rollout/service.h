@@ -54,6 +54,7 @@ class Rollouts final : public Service {
   void end_deserted_trackers(const Context& context);
   void end_barred_sessions(Context& context);
   void share_own_result(const Context& context, const std::string& prefix);
+  bool lacks_orderly_end(const std::string& prefix) const;
   // Null: there are too many.
   Tracker* track(const std::string& prefix);
   // No report leads to a prefix whose members are all gone, so its keys must. Such a tracker ends again unless the

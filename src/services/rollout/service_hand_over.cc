@@ -139,7 +139,6 @@ EndsByPrefix Rollouts::ends_to_hand_over(const Context& context) {
     if (!sessions_.contains(prefix)) ends[prefix][context.config.name] = end;
   }
   for (const auto& [prefix, session] : sessions_) {
-    if (own_ends_.may_have_failed(context.now.steady, prefix)) continue;
     if (!session.can_vouch_for_end(trackers_.at(report_key(prefix)).facts())) continue;
     ends[prefix][context.config.name] = {
         .run = session.report().started,
@@ -159,8 +158,7 @@ void Rollouts::continue_hand_over(Context& context) {
   wire::RolloutHandOver message{
       .sender = self, .departures = departures_.latest(context.now.steady), .prefixes = latest_ends(ends, self)};
   for (const auto& [prefix, session] : sessions_) {
-    if (const std::uint64_t run = own_ends_.failed_run(context.now.steady, prefix); run != 0)
-      add_failed_run(message.prefixes, prefix, run);
+    if (session.has_failed_while_barred()) add_failed_run(message.prefixes, prefix, session.report().started);
   }
   const Facts without_reports{ends.empty() ? "" : ends.begin()->first};
   const auto is_witness = [&](MemberId id) {

@@ -125,12 +125,6 @@ void Session::on_silence(const std::string& good) {
   deadline_ = kNever;
 }
 
-void Session::on_barred() {
-  if (report_.phase != Phase::passed) withdraw_from_trial(report_);
-  end_in_order(report_);
-  deadline_ = kNever;
-}
-
 bool Session::can_vouch_for_end(const Facts& facts) const {
   if (report_.phase == Phase::failed || has_crashed_after_passing_) return false;
   // The receivers may still see it in the trial that has failed, unless it has announced another one since.
@@ -234,8 +228,7 @@ void Session::notice_new_process(const StepRollout& step) {
   // restarted on purpose, but hardly in the middle of a task.
   const bool is_at_risk =
       report_.phase == Phase::applying || (report_.phase == Phase::soaking && step.keeps_fallback);
-  if (is_new_process && is_at_risk && !report_.is_new && !step.is_stopping)
-    fail_trial(report_, "its sync was killed or has crashed while it tried the version");
+  if (is_new_process && is_at_risk && !report_.is_new && !step.is_stopping) fail_trial(report_, kSyncKilled);
   if (report_.phase == Phase::soaking || report_.phase == Phase::passed) restart_trial(report_);
 }
 
@@ -259,13 +252,7 @@ void Session::maybe_keep_first_version(const StepRollout& step) {
 
 void Session::watch(const Input& in) {
   const StepRollout& step = in.step;
-  if (!step.fault.empty()) {
-    // A machine that is still booting may need a second try. It gets that unless it has better files to go back to.
-    const bool may_retry = report_.is_new && (!report_.can_go_back() || step.is_unchanged);
-    failing_since_ = std::min(failing_since_, in.now);
-    if (!may_retry || in.now - failing_since_ >= recovery_time(step)) fail_trial(report_, step.fault);
-    return;
-  }
+  if (!step.fault.empty()) return watch_failed_task(in);
   if (step.is_stopping) return;  // its services may have been stopped first
   if (in.facts.is_cut_off && had_contact_)
     return fail_trial(report_, "it lost all other members after it had applied the version");
@@ -276,6 +263,13 @@ void Session::watch(const Input& in) {
   const bool is_untouched = step.is_unchanged && report_.excluded == report_.tried && !report_.is_unproven;
   is_untouched ? move(in, Event::soaked) : watch_health(in);
   if (report_.phase == Phase::passed) report_.passed = report_.tried;
+}
+
+// A machine that is still booting may need a second try. It gets that unless it has better files to go back to.
+void Session::watch_failed_task(const Input& in) {
+  const bool may_retry = report_.is_new && (!report_.can_go_back() || in.step.is_unchanged);
+  failing_since_ = std::min(failing_since_, in.now);
+  if (!may_retry || in.now - failing_since_ >= recovery_time(in.step)) fail_trial(report_, in.step.fault);
 }
 
 void Session::watch_health(const Input& in) {
@@ -295,7 +289,7 @@ void Session::watch_health(const Input& in) {
         report_, "after " + base::duration_text(took) + (is_as_before ? ", as before, " : ", ") + step.unhealthy);
   }
   // A check of a service that hangs fails only at its timeout, which may be longer than the whole soak.
-  if (in.now - healthy_since_ - step.health_pending >= step.soak) move(in, Event::soaked);
+  if (in.now - healthy_since_ - step.health_pending >= step.soak && !is_barred_) move(in, Event::soaked);
 }
 
 Duration Session::recovery_time(const StepRollout& step) const {

@@ -16,6 +16,7 @@ inline constexpr Duration kStepMax = std::chrono::seconds(10);
 inline constexpr Duration kRecoveryMax = std::chrono::seconds(15);
 
 inline constexpr const char* kCrashed = "its agent or machine restarted after it had applied the version";
+inline constexpr const char* kSyncKilled = "its sync was killed or has crashed while it tried the version";
 
 class Session {
  public:
@@ -28,8 +29,16 @@ class Session {
   void on_heartbeat(Time now);
   // The next step has not come by the deadline. `good` is the last good version.
   void on_silence(const std::string& good);
-  // This member's role no longer allows it to take part.
+  // This member's role no longer allows it to take part, so the agent refuses the steps until on_allowed().
   void on_barred();
+  void on_refused_step(Time now, const StepRollout& step, const Facts& facts, const Verdicts& verdicts);
+  void on_allowed();
+  // It was barred in its trial, and its sync has yet to go back.
+  bool is_going_back() const {
+    return is_barred_ && (report_.phase == Phase::applying || report_.phase == Phase::soaking);
+  }
+  // The others do not hear of this failure from its report, which they drop.
+  bool has_failed_while_barred() const { return is_barred_ && report_.phase == Phase::failed; }
   // Whether others may continue without this member on its mere word that it ends. They may lack its report.
   bool can_vouch_for_end(const Facts& facts) const;
   // See OrderlyEnd::run_before.
@@ -38,8 +47,6 @@ class Session {
   // This node was paused, so it could take no steps.
   void extend(Time now) { deadline_ = std::max(deadline_, later(now, kStepMax)); }
   const Report& report() const { return report_; }
-  const std::string& process() const { return process_; }
-  bool is_healthy_in_soak() const { return report_.phase == Phase::soaking && healthy_since_ != kNever; }
   const std::string& holder() const { return holder_; }
 
  private:
@@ -69,6 +76,7 @@ class Session {
   void limit_task_time(const Input& in);
   void maybe_keep_first_version(const StepRollout& step);
   void watch(const Input& in);
+  void watch_failed_task(const Input& in);
   void watch_health(const Input& in);
   Duration recovery_time(const StepRollout& step) const;
 
@@ -85,6 +93,9 @@ class Session {
   void take_turn(const Input& in, const Run& run, const Verdict& verdict);
   void pass_on_failure(const Input& in);
   void bear_witness(const Input& in);
+
+  // session_barred.cc
+  void end_barred_trial();
 
   // session_answer.cc
   RolloutTask choose_task(const Input& in) const;
@@ -122,6 +133,8 @@ class Session {
   bool was_ever_healthy_ = false;           // since the last start
   bool has_taken_good_ = false;             // as its first files
   bool had_contact_ = false;                // with another member, during this trial
+  bool is_barred_ = false;
+  Time refused_since_ = kNever;  // heartbeats do not count, because its commands are still running then
 };
 
 }  // namespace hearsay::services::rollout

@@ -48,4 +48,8 @@ void end_in_order(Report& report) {
   report.is_stopped = report.has_ended = true;
 }
 
+bool has_left_trial_by_itself(const Report& saved) {
+  return saved.phase == Phase::waiting && (saved.has_ended || saved.is_edited);
+}
+
 }  // namespace hearsay::services::rollout

@@ -26,5 +26,8 @@ void withdraw_from_trial(Report& report);
 void interrupt_trial(Report& report);
 // The sync was told to end. A version that has passed stays.
 void end_in_order(Report& report);
+// Whether a sync has saved this when it went back or ended. Any other report without a trial may be from a backup
+// that was made before the trial.
+bool has_left_trial_by_itself(const Report& saved);
 
 }  // namespace hearsay::services::rollout
