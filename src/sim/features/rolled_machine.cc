@@ -27,7 +27,7 @@ void RolledMachine::add_health(StepRollout& step) const {
   if (hangs_when_broken && flaw() == RolledVersion::Flaw::turns_unhealthy && broken_for < kCheckTimeout) {
     step.health_pending = broken_for;
   } else {
-    step.unhealthy = "it is broken";
+    step.unhealthy = kBrokenService;
   }
 }
 

@@ -11,6 +11,7 @@
 namespace hearsay::sim {
 
 inline constexpr const char* kRolledPrefix = "web/";
+inline constexpr const char* kBrokenService = "it is broken";  // as its check says
 
 class RolledMachine final : public services::rollout::Machine {
  public:

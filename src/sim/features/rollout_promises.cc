@@ -62,6 +62,7 @@ void RolloutPromises::on_runs(Place place, const std::string& version, FilesBefo
     histories_[machine.version].late.exposed.erase(place);
   }
   machine.version = version;
+  machine.was_barred_in_turn = false;
   machine.turn = MachineLog::Turn::usual;
   machine.since = agents_.cluster().elapsed();
   if (version.empty()) return;
@@ -121,11 +122,18 @@ void RolloutPromises::on_barred(Place place) {
   MachineLog& machine = machines_[place];
   if (histories_[machine.version].staged.exposed.contains(place) || machine.turn == MachineLog::Turn::resumed)
     machine.turn = MachineLog::Turn::interrupted;
+  machine.was_barred_in_turn = histories_[machine.version].staged.exposed.contains(place);
   // The refused step has told its agent if the version has already failed.
   const bool has_failed = !machine.version.empty() &&
                           versions_.at(machine.version).flaw_at(place) == RolledVersion::Flaw::does_not_start;
   if (!has_failed) on_shutdown(place);
   machine.up_since = Duration::max();
+}
+
+// Its turn has found the flaw after all, so no other machine may take its place.
+void RolloutPromises::on_broken_while_barred(Place place) {
+  const MachineLog& machine = machines_[place];
+  if (machine.was_barred_in_turn) histories_[machine.version].staged.exposed.insert(place);
 }
 
 // The time in which it was barred proves nothing, because nobody has watched it.

@@ -51,6 +51,8 @@ class RolloutPromises {
   void on_started(Place place);
   void on_shutdown(Place place);
   void on_barred(Place place);
+  // A check has found the service broken, and the agent has refused the step that says so.
+  void on_broken_while_barred(Place place);
   void on_allowed_again(Place place);
   void on_disk_replaced(Place place);
   void on_told_good(Place place, const std::string& version);
@@ -78,6 +80,7 @@ class RolloutPromises {
     // It was barred in its turn, and had nothing to go back to. So its next turn changes no files.
     enum class Turn : std::uint8_t { usual, interrupted, resumed };
     Turn turn = Turn::usual;
+    bool was_barred_in_turn = false;  // and it still runs that version
     std::string version{};
     Duration since{};
     Duration up_since = Duration::max();

@@ -248,12 +248,14 @@ class StagedVersions final : public Feature {
     ask_for_status(place);
     StepRollout next = machine.sync->next_step();
     machine.add_health(next);
-    agents_.ask(place, next, [this, place, &machine](const CommandDone& done) {
+    const bool is_broken = next.unhealthy == kBrokenService;
+    agents_.ask(place, next, [this, place, is_broken, &machine](const CommandDone& done) {
       if (!machine.sync) return;
       const Time now = agents_.cluster().now(place).steady;
       const bool is_barred = done.error && done.error->is_forbidden;
       if (std::exchange(machine.is_barred, is_barred) != is_barred)
         is_barred ? promises_.on_barred(place) : promises_.on_allowed_again(place);
+      if (is_barred && is_broken) promises_.on_broken_while_barred(place);
       if (done.error) {
         using Silence = services::rollout::Follower::Silence;
         machine.sync->on_no_answer(now, is_barred ? Silence::refused : Silence::agent_away);
