@@ -169,11 +169,11 @@ def found_cluster_with_roles(fleet, tmp_path):
     return deployer, invite
 
 
-def bar_a_member_in_its_turn(fleet, tmp_path):
+def bar_a_member_in_its_turn(fleet, tmp_path, **options):
     deployer, invite = found_cluster_with_roles(fleet, tmp_path)
     barred = invite("web")
     run(deployer, "kv put web/conf 1 --wait 2")
-    fleet.sync(barred, soak="5m")
+    fleet.sync(barred, soak="5m", **options)
     wait_until("the first version is done", lambda: rollout(deployer)["good"])
     run(deployer, "kv put web/conf 2")
     wait_until("it tries the version", lambda: has(barred) == "2", 60)
@@ -182,9 +182,8 @@ def bar_a_member_in_its_turn(fleet, tmp_path):
     return deployer, invite, barred
 
 
-def test_a_barred_member_whose_sync_is_killed_keeps_its_turn_until_it_is_skipped(fleet, tmp_path):
-    deployer, invite, barred = bar_a_member_in_its_turn(fleet, tmp_path)
-    barred.sync.kill()
+def test_a_barred_member_whose_command_hangs_keeps_its_turn_until_it_is_skipped(fleet, tmp_path):
+    deployer, invite, barred = bar_a_member_in_its_turn(fleet, tmp_path, then="while grep -q 2 $HEARSAY_DIR/conf; do sleep 0.1; done")
     fleet.sync(successor := invite("web"))
     wait_until("it is blocked", lambda: "has not confirmed" in rollout(deployer)["line"], 60)
     assert has(successor) == "1"
@@ -192,18 +191,17 @@ def test_a_barred_member_whose_sync_is_killed_keeps_its_turn_until_it_is_skipped
     wait_until("the next member has the version", lambda: has(successor) == "2", 60)
 
 
-def test_a_barred_member_whose_sync_was_killed_halts_the_version_when_it_shuts_down(fleet, tmp_path):
+def test_a_barred_member_whose_sync_is_killed_halts_the_version(fleet, tmp_path):
     deployer, invite, barred = bar_a_member_in_its_turn(fleet, tmp_path)
     barred.sync.kill()
     fleet.sync(successor := invite("web"))
-    wait_until("it is blocked", lambda: "has not confirmed" in rollout(deployer)["line"], 60)
-    barred.end(signal.SIGTERM)
-    wait_until("it is halted", lambda: rollout(deployer)["state"] == "halted", 60)
-    assert "its trial failed or its sync was killed" in rollout(deployer)["line"]
+    said = run(deployer, "rollout status web --wait --timeout 60s", 1)
+    assert "halted in stage 1" in said and f"{barred.name}: its sync has stopped" in said
+    assert f"may keep a halted version until their sync runs: {barred.name}" in said
     assert has(successor) == "1"
 
 
-def test_a_version_that_turns_a_barred_member_unhealthy_is_halted_when_its_permission_returns(fleet, tmp_path):
+def test_a_version_that_turns_a_barred_member_unhealthy_is_halted(fleet, tmp_path):
     deployer, invite = found_cluster_with_roles(fleet, tmp_path)
     check = f"echo >>{tmp_path}/checks; test ! -e {tmp_path}/sick || exit 2"
     (tmp_path / "web.toml").write_text(f'[[service]]\nname = "web"\ncheck = {{ run = ["sh", "-c", "{check}"], interval = "1s" }}\n')
@@ -218,11 +216,12 @@ def test_a_version_that_turns_a_barred_member_unhealthy_is_halted_when_its_permi
     wait_until("its sync has seen it healthy", lambda: len((tmp_path / "checks").read_text()) >= 4, 30)
     run(deployer, f"identity certify {barred.name} --role none")
     (tmp_path / "sick").touch()
-    wait_until("it has gone back", lambda: has(barred) == "1", 30)
-    (tmp_path / "sick").unlink()
-    run(deployer, f"identity certify {barred.name} --role web")
     wait_until("it is halted", lambda: rollout(deployer)["state"] == "halted", 60)
-    assert "critical" in rollout(deployer)["line"] and has(barred) == "1"
+    wait_until("it has gone back", lambda: has(barred) == "1", 30)
+    for one in (deployer, barred):
+        said = run(one, "rollout status web")
+        assert "web is critical" in said
+        assert "rollout skip" not in said and "may keep" not in said and "this version  " not in said
 
 
 @pytest.mark.parametrize("restarts", ["nothing", "its agent", "its machine"])

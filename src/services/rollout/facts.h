@@ -38,15 +38,23 @@ struct OrderlyEnd {
   bool was_trying = false;
 };
 
+// What a member has said after it had lost the permission to report. It is believed only about its own trial.
+struct BarredWord {
+  std::string failed_in{};  // a trial
+  std::string failure{};
+  std::optional<std::uint64_t>
+      ended_run{};  // Report::started of a run whose sync has gone back, or does that by itself
+};
+
 struct Participant {
   Presence presence = Presence::down;
   Duration absent_for{};  // since it was last up
   std::string zone{};
   Report report{};  // its last one
+  BarredWord barred_word{};
   Duration phase_age{};
   Duration reporting_for{};        // without a gap
   std::string wiped_in{};          // a trial that it had begun, and knows nothing of any more
-  std::string failed_in{};         // a trial that has failed after it had lost the permission to report that
   bool is_reporting = false;       // that report is still published
   bool has_left = false;           // it has left the cluster, or is forgotten
   bool is_leaving = false;         // it has begun to

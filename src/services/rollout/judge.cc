@@ -166,9 +166,8 @@ class Judge {
         return failure_of(name, name + ": " + report.unknown_failure);
       if (report.halted_trial == trial_ && !is_skipped(name))
         return failure_of(name, name + ": " + report.halted_failure);
-      if (member.failed_in == trial_ && !is_skipped(name) && (!is_late_ || report.is_late))
-        return failure_of(
-            name, name + " lost its permission in its turn, and then its trial failed or its sync was killed");
+      if (member.barred_word.failed_in == trial_ && !is_skipped(name) && (!is_late_ || report.is_late))
+        return failure_of(name, name + ": " + member.barred_word.failure);
       if (member.wiped_in == trial_ && !is_skipped(name) && (!is_late_ || member.was_wiped_in_late_turn))
         return failure_of(
             name,

@@ -37,7 +37,11 @@ MemberState reported_state(const Facts& facts, const Participant& member, bool i
 std::string note_of(const Facts& facts, const Participant& member) {
   const Run& run = facts.shown();
   const Report& report = member.report;
-  if (member.is_barred) return "its role does not allow it to take part";
+  if (member.is_barred) {
+    const bool has_failed_since = member.barred_word.failed_in == run.trial();
+    return "its role does not allow it to take part" +
+           (has_failed_since ? "; its trial has failed: " + member.barred_word.failure : "");
+  }
   if (!member.is_known() && !member.end) return "it has no sync, is down, or was removed or revoked";
   const bool has_failed = member.phase_in(run.trial()) == Phase::failed;
   const bool was_unhealthy = report.trial == run.trial() && report.has_turned_unhealthy;
@@ -60,10 +64,12 @@ std::string note_of(const Facts& facts, const Participant& member) {
 
 bool is_on_trial(const Report& report) { return is_trying(report.phase) && report.fallback != report.tried; }
 
-// Its agent has ended before its sync, which then goes back unless it is killed first. One of release 0.4 does not.
+// Its agent has ended before its sync, or refuses its steps. The sync then goes back unless it is killed first. One
+// of release 0.4 does not.
 bool may_have_gone_back(const Participant& member) {
   const Report& report = member.report;
-  return member.has_departed() && is_on_trial(report) && report.can_go_back() && report.format >= kReportFormat;
+  return (member.has_departed() || member.is_barred) && is_on_trial(report) && report.can_go_back() &&
+         report.format >= kReportFormat;
 }
 
 Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_t stage, bool is_for_all) {
@@ -80,7 +86,7 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
   if (!member.is_up() && row.version.empty() && !member.report.has_ended) row.last_tried = member.report.tried;
   if (may_have_gone_back(member)) {
     row.version.clear();
-    row.last_tried = member.report.tried;
+    row.last_tried = member.barred_word.ended_run == member.report.started ? "" : member.report.tried;
   }
   row.is_excluded = is_this(member.report.excluded);
   if (!is_for_all && row.is_excluded) {

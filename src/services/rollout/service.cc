@@ -211,11 +211,12 @@ void Rollouts::on_published(Context& context, std::string_view member, const std
     const std::string name(member);
     const auto state = answer_in<ReadState>(registry_->read(ReadState{name, {key}}, context.now.steady));
     const Report report = decode<Report>(state && !state->items.empty() ? state->items.front().value : "");
-    if (key == report_key(report.prefix) && !fault_of(StepRollout{report.prefix, "1"}) &&
-        may_take_part(context, member, report.prefix)) {
+    const bool is_report = key == report_key(report.prefix) && !fault_of(StepRollout{report.prefix, "1"});
+    if (is_report && may_take_part(context, member, report.prefix)) {
       if (Tracker* tracker = track(report.prefix)) tracker->on_report(context, name, report);
     } else if (const auto found = trackers_.find(key); found != trackers_.end()) {
-      found->second.on_report(context, name, std::nullopt);
+      Tracker& tracker = found->second;
+      is_report ? tracker.on_barred_report(context, name, report) : tracker.on_report(context, name, std::nullopt);
     }
   }
 }

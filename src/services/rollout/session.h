@@ -37,7 +37,6 @@ class Session {
   bool is_going_back() const {
     return is_barred_ && (report_.phase == Phase::applying || report_.phase == Phase::soaking);
   }
-  // The others do not hear of this failure from its report, which they drop.
   bool has_failed_while_barred() const { return is_barred_ && report_.phase == Phase::failed; }
   // Whether others may continue without this member on its mere word that it ends. They may lack its report.
   bool can_vouch_for_end(const Facts& facts) const;

@@ -9,6 +9,7 @@
 #include "membership/trust/permissions.h"
 #include "services/kv/questions.h"
 #include "services/readiness/questions.h"
+#include "services/rollout/barred_word.h"
 #include "services/rollout/bystanders.h"
 #include "services/rollout/permission.h"
 #include "services/rollout/plan.h"
@@ -411,13 +412,15 @@ void Tracker::set_lacks_own_result(const Context& context, bool lacks_it) {
   if (std::exchange(facts_.lacks_own_result, lacks_it) != lacks_it) note_change(context);
 }
 
-// A member that holds a turn could also halt the version by falling silent, so its word gives it no new power.
+void Tracker::on_barred_report(const Context& context, const std::string& member, const Report& report) {
+  if (const auto found = facts_.members.find(member); found != facts_.members.end())
+    believe_barred_report(found->second, report);
+  on_report(context, member, std::nullopt);
+}
+
 void Tracker::on_failed_run(const std::string& name, std::uint64_t run) {
-  const auto found = facts_.members.find(name);
-  if (found == facts_.members.end()) return;
-  const Report& report = found->second.report;
-  if (report.started == run && has_begun(report.phase) && report.phase != Phase::passed)
-    found->second.failed_in = report.trial;
+  if (const auto found = facts_.members.find(name); found != facts_.members.end())
+    believe_failed_run(found->second, run);
 }
 
 void Tracker::update_with_own_view(const Context& context, EndsByName& ends) {

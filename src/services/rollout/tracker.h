@@ -23,6 +23,8 @@ class Tracker {
 
   // None: the member has none any more.
   void on_report(const Context& context, const std::string& member, std::optional<Report> report);
+  // The member has published this, although its role does not allow it to take part.
+  void on_barred_report(const Context& context, const std::string& member, const Report& report);
   void on_key(const Context& context, const std::string& key);
   void on_outcome(const Context& context, const component::Outcome& outcome);
   void on_doubts(const Context& context);

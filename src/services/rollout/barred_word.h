@@ -1,0 +1,14 @@
+// What the others believe of a member that has lost its permission (Participant::barred_word). A member that holds
+// a turn could also halt the version by falling silent, so its word on that turn gives it no new power.
+#pragma once
+
+#include "services/rollout/facts.h"
+
+namespace hearsay::services::rollout {
+
+// It has published this report.
+void believe_barred_report(Participant& member, const Report& told);
+// Its hand-over says that its trial has failed in this run. The report of that may not have spread yet.
+void believe_failed_run(Participant& member, std::uint64_t run);
+
+}  // namespace hearsay::services::rollout

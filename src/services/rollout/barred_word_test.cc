@@ -1,0 +1,66 @@
+#include "services/rollout/barred_word.h"
+
+#include "services/rollout/fleet_test.h"
+
+namespace hearsay::services::rollout::test {
+
+// The member a has lost its permission in its soak.
+class BarredInSoak : public RolloutFleet {
+ protected:
+  BarredInSoak() {
+    set("a", Phase::soaking);
+    set("a", Presence::unsure);
+    barred.is_barred = true;
+    barred.report.started = 7;
+    barred.report.has = barred.report.tried = "new";
+    failed = barred.report;
+    failed.phase = Phase::failed;
+    failed.note = "web is critical";
+  }
+  Rollout::Member row() const { return with_member_rows(facts, verdict()).members.at(0); }
+
+  Participant& barred = facts.members.at("a");
+  Report failed;
+};
+
+TEST_F(BarredInSoak, its_failure_halts_the_version_with_its_cause) {
+  believe_barred_report(barred, failed);
+  believe_failed_run(barred, 7);
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+  EXPECT_EQ(verdict().failure.failure, "a: web is critical");
+  EXPECT_TRUE(row().note.contains("web is critical"));
+}
+
+TEST_F(BarredInSoak, its_hand_over_alone_halts_the_version) {
+  believe_failed_run(barred, 7);
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(BarredInSoak, it_is_not_believed_about_another_run_or_trial) {
+  failed.started = 8;
+  believe_barred_report(barred, failed);
+  believe_failed_run(barred, 8);
+  failed.started = 7;
+  failed.trial = "other";
+  believe_barred_report(barred, failed);
+  EXPECT_NE(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(BarredInSoak, it_is_not_believed_without_a_turn) {
+  for (const Phase phase : {Phase::waiting, Phase::passed}) {
+    set("a", phase);
+    believe_barred_report(barred, failed);
+    believe_failed_run(barred, 7);
+    EXPECT_NE(verdict().due, Verdict::Due::halt);
+  }
+}
+
+TEST_F(BarredInSoak, it_may_have_the_version_until_its_agent_says_that_its_sync_goes_back) {
+  EXPECT_EQ(row().version, "");
+  EXPECT_EQ(row().last_tried, "new");
+  failed.has_ended = true;
+  believe_barred_report(barred, failed);
+  EXPECT_EQ(row().last_tried, "");
+}
+
+}  // namespace hearsay::services::rollout::test
