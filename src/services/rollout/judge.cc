@@ -133,13 +133,24 @@ class Judge {
     return run_.other_trials.contains(member.report.trial) ? member.report.phase : member.phase_in(trial_);
   }
 
-  // By the plan, because the queue loses its order as soon as the first members have gone back.
+  // A member forgets that it has passed when it goes back.
+  bool may_have_passed(const Participant& member) const {
+    const Report& report = member.report;
+    if (!member.is_known()) return !member.has_departed();
+    const bool has_gone_back = report.phase == Phase::waiting && report.tried == run_.version;
+    return phase_with_version(member) == Phase::passed || report.passed == run_.version ||
+           (has_gone_back && report.interruptions == 0);
+  }
+
+  // By the plan, because the queue loses its order as soon as the first members have gone back. But the member may
+  // have begun by another edition of the plan, or without one, so only those before it count that have had a turn.
   std::uint32_t stage_of(const std::string& name) const {
     if (!run_.plan) return queue_.stage();
+    if (facts_.member(name).report.is_new) return 1;
     std::size_t place = 0;
     for (const std::string& planned : run_.plan->order) {
       if (planned == name) return queue_.stage_at(place);
-      if (!is_skipped(planned)) ++place;
+      if (!is_skipped(planned) && may_have_passed(facts_.member(planned))) ++place;
     }
     return queue_.stage();
   }

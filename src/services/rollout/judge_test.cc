@@ -279,9 +279,21 @@ TEST_F(RolloutJudge, the_last_stage_has_a_witness_if_it_is_small_or_the_last_onl
 }
 
 TEST_F(RolloutJudge, a_halt_names_its_stage_even_if_the_others_have_gone_back_before_it_is_recorded) {
+  for (const char* name : {"a", "b", "c"}) facts.members.at(name).report.tried = "new";
   set("e", Phase::applying);
   set("e", Presence::down);
   EXPECT_EQ(verdict().failure.stage, 3u);
+}
+
+TEST_F(RolloutJudge, the_member_that_has_replaced_the_first_one_fails_in_the_first_stage_even_if_that_one_is_back) {
+  Report& returned = facts.members.at("a").report;
+  returned.tried = "new";
+  returned.interruptions = 1;
+  set("b", Phase::failed);
+  facts.members.at("b").report.tried = "new";
+  facts.present.halt = verdict().failure;
+  EXPECT_EQ(verdict().rollout.stage, 1u);
+  EXPECT_EQ(with_member_rows(facts, verdict()).members.at(1).stage, 1u);
 }
 
 TEST_F(RolloutJudge, an_old_release_that_names_the_trial_of_a_first_version_gives_it_no_stages) {

@@ -128,8 +128,12 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
   const auto add = [&](const std::string& name, std::uint32_t stage) {
     if (listed.insert(name).second) rollout.members.push_back(row_of(facts, name, stage, is_for_all));
   };
-  for (std::size_t place = 0; rollout.stages > 0 && place < queue.order.size(); ++place)
-    add(queue.order[place], queue.stage_at(place));
+  const std::optional<End>& halt = facts.shown().halt;
+  for (std::size_t place = 0; rollout.stages > 0 && place < queue.order.size(); ++place) {
+    // Others may have come or gone since the halt.
+    const bool has_halted_it = halt && halt->stage != 0 && halt->member == queue.order[place];
+    add(queue.order[place], has_halted_it ? halt->stage : queue.stage_at(place));
+  }
   const std::string stages = facts.present.plan ? facts.present.plan->stages : common_stages(facts);
   for (const auto& [name, member] : facts.members) {
     if (member.is_reporting && !member.has_left) add(name, 0);

@@ -168,8 +168,19 @@ void RolloutPromises::on_status(Place place, const Rollout& rollout) {
       agents_.found(place, "no member applies a version unwatched",
                     row.name + " has passed without a soak with " + versions_.at(rollout.version).value);
   }
+  check_stage(place, rollout);
   check_halt(place, rollout);
   if (rollout.good == rollout.version) check_success(place, rollout);
+}
+
+// The stage of a halt tells the operator how many machines the version may have harmed.
+void RolloutPromises::check_stage(Place place, const Rollout& rollout) {
+  if (rollout.state != Rollout::State::halted || rollout.version == rollout.good) return;
+  const std::size_t proven = histories_[rollout.version].staged.proven.size();
+  const std::uint32_t reached = proven == 0 ? 1 : proven < 3 ? 2 : 3;
+  if (rollout.stage > reached)
+    agents_.found(place, "the status of a rollout shows what members have done",
+                  "it has worked on " + std::to_string(proven) + ", but is " + rollout.line());
 }
 
 void RolloutPromises::check_halt(Place place, const Rollout& rollout) {

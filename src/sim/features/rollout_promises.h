@@ -92,6 +92,7 @@ class RolloutPromises {
   // Whether all machines that it could meet have lost their disks. Nothing tells them from a new cluster.
   bool has_cluster_begun_again(Place observer) const;
   void check_turn(Place place, const std::string& version);
+  void check_stage(Place place, const Rollout& rollout);
   void check_halt(Place place, const Rollout& rollout);
   void check_success(Place place, const Rollout& rollout);
 
