@@ -280,13 +280,18 @@ class Judge {
 
   // ---- turns ----
 
+  bool is_excluded(const std::string& name) const { return facts_.member(name).report.excluded == run_.version; }
+
   void follow_late_members() {
     if (queue_.passed == queue_.order.size()) {
       out_.stages = 0;
       return describe_end();
     }
     is_isolated() ? describe_isolation() : give_turns();
-    out_.reason = "late members catch up; " + out_.reason;
+    const bool are_all_excluded =
+        std::ranges::all_of(queue_.order, [this](const std::string& name) { return is_excluded(name); });
+    out_.reason =
+        (are_all_excluded ? "members that --tag excludes catch up; " : "late members catch up; ") + out_.reason;
   }
 
   void follow_plan() {
@@ -542,6 +547,8 @@ class Judge {
     const auto& waiting = by_phase[Phase::waiting];
     for (const std::string& name : waiting) {
       const Report& report = facts_.member(name).report;
+      if (!is_late_ && is_excluded(name))
+        return say(State::running, "its --tag excludes " + name + ", so the next member takes that place");
       if (report.phase == Phase::waiting && !report.note.empty() &&
           (report.is_held_up || report.format < kReportFormat))
         return say(State::running, name + ": " + report.note);

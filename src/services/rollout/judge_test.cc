@@ -296,6 +296,13 @@ TEST_F(RolloutJudge, the_member_that_has_replaced_the_first_one_fails_in_the_fir
   EXPECT_EQ(with_member_rows(facts, verdict()).members.at(1).stage, 1u);
 }
 
+TEST_F(RolloutJudge, a_member_that_a_tag_excludes_is_not_shown_as_a_stage_or_as_late) {
+  facts.members.at("a").report.excluded = "new";
+  EXPECT_EQ(verdict().rollout.reason, "its --tag excludes a, so the next member takes that place");
+  finish("bcdef");
+  EXPECT_TRUE(verdict().rollout.reason.starts_with("members that --tag excludes catch up"));
+}
+
 TEST_F(RolloutJudge, an_old_release_that_names_the_trial_of_a_first_version_gives_it_no_stages) {
   facts.good = {};
   facts.present = first_run_of("new");
