@@ -42,6 +42,8 @@ class Judge {
     out_.needed = static_cast<std::uint32_t>(queue_.needed());
     if (!queue_.order.empty()) out_.stages = static_cast<std::uint32_t>(queue_.ends.size());
     find_state();
+    if (may_be_outside_cluster())
+      out_.reason += "; if this agent had left, and its cluster still runs, use `hearsay join`";
     if (!is_late_ && out_.state == State::blocked && !facts_.unconfirmed_failure.empty())
       out_.reason += "; " + facts_.unconfirmed_failure + ", so consider `hearsay rollout abort`";
     out_.stages = std::max(out_.stages, out_.stage);  // the members of a failed stage may all be gone
@@ -58,6 +60,13 @@ class Judge {
   void block(Cause cause, std::string reason) {
     out_.cause = cause;
     say(State::blocked, std::move(reason));
+  }
+
+  // An agent that has left, and starts without `join`, takes the running members for down.
+  bool may_be_outside_cluster() const {
+    const bool misses_members = out_.cause == Cause::too_few_members || out_.cause == Cause::member_silent;
+    const bool has_met_nobody = facts_.is_alone && facts_.may_predate_start && !facts_.has_saved_list;
+    return misses_members && (facts_.may_have_outdated_plan || has_met_nobody);
   }
 
   // The first rule that fits decides.

@@ -27,9 +27,18 @@ TEST_F(RolloutAfterRestart, a_node_that_has_left_during_the_rollout_says_so_and_
   EXPECT_NE(verdict().rollout.reason.find("rollout resume"), std::string::npos);
   set("bc", Presence::down);
   EXPECT_TRUE(verdict().rollout.reason.starts_with("this agent was away during the rollout"));
-  EXPECT_TRUE(verdict().rollout.reason.ends_with("(b, c)"));
+  EXPECT_TRUE(verdict().rollout.reason.contains("(b, c); if this agent had left"));
   set("adef", Presence::departed);
-  EXPECT_EQ(verdict().rollout.reason, "no member that takes part is up");
+  EXPECT_TRUE(verdict().rollout.reason.starts_with("no member that takes part is up"));
+}
+
+TEST_F(RolloutAfterRestart, an_agent_that_may_have_left_and_is_alone_advises_a_join) {
+  facts.present.plan.reset();
+  facts.unheard = {"x"};
+  facts.is_alone = facts.may_predate_start = true;
+  EXPECT_TRUE(verdict().rollout.reason.contains("`hearsay join`"));
+  facts.has_saved_list = true;
+  EXPECT_FALSE(verdict().rollout.reason.contains("`hearsay join`")) << "it has not left, and looks for the others";
 }
 
 TEST_F(RolloutAfterRestart, it_advises_a_skip_only_while_it_can_name_a_member) {
