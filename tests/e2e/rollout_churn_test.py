@@ -108,6 +108,8 @@ def test_a_success_names_a_member_that_has_left_in_its_trial(fleet):
     run(second, "leave")
     assert f"so check that it was not the cause: {second.name}" in run(first, "rollout status web --wait")
     assert rollout(first)["ended_in_trial"] == [second.name]
+    run(first, "kv put web/conf bad --wait applied", 1)
+    assert "not the cause" not in run(first, "kv put web/conf 3 --wait applied")
 
 
 def test_a_version_is_halted_if_most_members_turn_unhealthy_and_are_then_shut_down(fleet):

@@ -162,15 +162,19 @@ class FollowedRollout {
                   " --wait` on another member"});
   }
 
+  bool is_return_to_last_good() const {
+    return wait_.is_still_written && wait_.unfinished_prefixes.contains(prefix_) && !has_seen_stages_;
+  }
+
   // The write has returned to the last good values, whose rollout a late member has halted. That does not matter to
   // those that run, if they all have them.
   bool is_back_despite_halt() const {
     const auto has_failed = [](const api::RolloutMember& member) {
       return is_in_state(member, Rollout::MemberState::failed);
     };
-    return wait_.is_still_written && wait_.unfinished_prefixes.contains(prefix_) && !has_seen_stages_ &&
-           is_in_state(last_, Rollout::State::halted) && last_.now.version == last_.good &&
-           members_lacking_good(last_).empty() && std::ranges::none_of(last_.members, has_failed);
+    return is_return_to_last_good() && is_in_state(last_, Rollout::State::halted) &&
+           last_.now.version == last_.good && members_lacking_good(last_).empty() &&
+           std::ranges::none_of(last_.members, has_failed);
   }
 
   void await_going_back() {
@@ -220,7 +224,9 @@ class FollowedRollout {
             "if a member is gone for good: hearsay rollout skip " + printable(prefix_) + " NAME\n");
       is_unconfirmed_ = holders.is_agent_too_old;
     }
-    print_(rollout_result(last_) + rollout_remarks(last_));
+    api::Rollout result = last_;
+    if (is_return_to_last_good()) result.ended_in_trial.clear();  // they have ended in its earlier rollout
+    print_(rollout_result(result) + rollout_remarks(result));
     end(std::nullopt);
   }
 
