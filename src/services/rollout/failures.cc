@@ -1,0 +1,143 @@
+#include "services/rollout/failures.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "base/listed.h"
+#include "services/rollout/plan.h"
+#include "services/rollout/trial.h"
+
+namespace hearsay::services::rollout {
+namespace {
+
+// A member forgets that it has passed when it goes back.
+bool may_have_passed(const JudgedRun& judged, const Participant& member) {
+  if (!member.is_known()) return !member.has_departed();
+  const Report& report = member.report;
+  const bool has_gone_back = report.phase == Phase::waiting && report.tried == judged.run.version;
+  return judged.phase_with_version(member) == Phase::passed || report.passed == judged.run.version ||
+         (has_gone_back && report.interruptions == 0);
+}
+
+// By the plan, because the queue loses its order as soon as the first members have gone back. But the member may
+// have begun by another edition of the plan, or without one, so only those before it count that have had a turn.
+std::uint32_t stage_of(const JudgedRun& judged, const std::string& name) {
+  if (!judged.run.plan) return judged.queue.stage();
+  if (judged.facts.member(name).report.is_new) return 1;
+  std::size_t place = 0;
+  for (const std::string& planned : judged.run.plan->order) {
+    if (planned == name) return judged.queue.stage_at(place);
+    if (!judged.is_skipped(planned) && may_have_passed(judged, judged.facts.member(planned))) ++place;
+  }
+  return judged.queue.stage();
+}
+
+// `name` is empty if no single member has halted it.
+End halt_by(const JudgedRun& judged, const std::string& name, std::string text) {
+  return {.attempt = judged.run.orders.attempt,
+          .stage = judged.is_late ? 0 : stage_of(judged, name),
+          .failure = std::move(text),
+          .version = judged.run.version,
+          .member = name};
+}
+
+std::optional<End> find_failure_passed_on(const JudgedRun& judged, const Report& witness) {
+  if (witness.witnessed_trial() != judged.trial || witness.failure.empty() || judged.is_skipped(witness.lost))
+    return std::nullopt;
+  return halt_by(judged, witness.lost, witness.failure);
+}
+
+// Of a trial that the member's phase no longer shows.
+std::optional<End> find_past_failure(const JudgedRun& judged, const std::string& name, const Participant& member) {
+  const Report& report = member.report;
+  const std::string& trial = judged.trial;
+  if (report.unknown_trial == trial) return halt_by(judged, name, name + ": " + report.unknown_failure);
+  if (report.halted_trial == trial) return halt_by(judged, name, name + ": " + report.halted_failure);
+  if (member.barred_word.failed_in == trial && (!judged.is_late || report.is_late))
+    return halt_by(judged, name, name + ": " + member.barred_word.failure);
+  if (member.wiped_in == trial && (!judged.is_late || member.was_wiped_in_late_turn))
+    return halt_by(
+        judged, name,
+        name + " crashed after it had begun to apply the version, and came back without a record of that");
+  return std::nullopt;
+}
+
+std::set<std::string> members_lost_by_others(const JudgedRun& judged) {
+  std::set<std::string> names;
+  if (judged.is_late) return names;
+  for (const auto& [name, witness] : judged.facts.members) {
+    // A witness that is down cannot take its word back. So it counts only for a member without a report, or for one
+    // that has not been up since the witness ended.
+    const Participant& lost = judged.facts.member(witness.report.lost);
+    const bool is_still_true = witness.has_departed() && lost.absent_for > witness.absent_for;
+    const bool is_believed = witness.is_up() || !lost.is_known() || is_still_true;
+    if (is_believed && witness.report.witnessed_trial() == judged.trial) names.insert(witness.report.lost);
+  }
+  return names;
+}
+
+}  // namespace
+
+std::optional<End> find_reported_failure(const JudgedRun& judged) {
+  for (const auto& [name, member] : judged.facts.members) {
+    const bool counts = !judged.is_skipped(name);
+    if (counts && judged.phase_with_version(member) == Phase::failed)
+      return halt_by(judged, name, name + ": " + member.report.note);
+    if (auto failure = find_failure_passed_on(judged, member.report)) return failure;
+    if (auto failure = counts ? find_past_failure(judged, name, member) : std::nullopt) return failure;
+  }
+  for (const auto& [name, doubts] : judged.facts.bystander_doubts) {
+    if (auto failure = find_failure_passed_on(judged, doubts)) return failure;
+  }
+  return std::nullopt;
+}
+
+std::optional<End> find_lost_member(const JudgedRun& judged) {
+  const std::set<std::string> lost_by_others = members_lost_by_others(judged);
+  for (const auto& [name, member] : judged.facts.members) {
+    // This node may have missed a farewell that the plan's author has heard.
+    const bool has_departed = !judged.is_late && judged.run.plan && judged.run.plan->gone.contains(name);
+    if (!member.is_silent() || judged.is_skipped(name) || has_departed) continue;
+    if (!judged.is_watched(member) && !lost_by_others.contains(name)) continue;
+    End failure = halt_by(judged, name, name + " went down after it had begun to apply the version");
+    failure.is_by_silence = true;
+    return failure;
+  }
+  return std::nullopt;
+}
+
+std::optional<End> find_repeated_shutdown(const JudgedRun& judged) {
+  const std::size_t count = judged.run.plan.value().interrupted.size();
+  if (count == 0 || count <= shutdowns_allowed(judged.facts, judged.queue)) return std::nullopt;
+  return halt_by(judged, "", std::to_string(count) + " members have shut down while they tried the version");
+}
+
+bool awaits_calm(const JudgedRun& judged) {
+  return has_shutdown_in_trial_within(judged, kCalmBeforeLastTry) &&
+         judged.run.plan.value().interrupted.size() == shutdowns_allowed(judged.facts, judged.queue);
+}
+
+bool has_shutdown_in_trial_within(const JudgedRun& judged, Duration time) {
+  if (judged.is_late || judged.run.orders.is_at_once) return false;
+  return std::ranges::any_of(judged.run.plan.value().interrupted, [&](const std::string& name) {
+    const Participant& member = judged.facts.member(name);
+    return member.is_known() && (member.is_up() ? member.reporting_for : member.absent_for) < time;
+  });
+}
+
+std::optional<End> find_unhealthy_majority(const JudgedRun& judged, const Plan& revised) {
+  std::vector<std::string> names;
+  std::ranges::copy_if(revised.ended_unhealthy, std::back_inserter(names), [&](const std::string& name) {
+    return judged.facts.member(name).phase_in(judged.trial) != Phase::passed;
+  });
+  const std::size_t passed = judged.queue.passed + revised.ended_after_passing;
+  if (names.size() <= passed) return std::nullopt;
+  constexpr std::size_t kNamedMax = 5;
+  const std::string who = names.size() > kNamedMax ? base::listed(names, kNamedMax) : base::in_words(names);
+  return halt_by(judged, "",
+                 who + " turned unhealthy with the version before a shutdown or a skip; it has passed on only " +
+                     std::to_string(passed) +
+                     ", and a `resume` would continue without those that are away or skipped");
+}
+
+}  // namespace hearsay::services::rollout
