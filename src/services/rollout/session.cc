@@ -117,9 +117,9 @@ void Session::on_heartbeat(Time now) {
 void Session::on_silence(const std::string& good) {
   // Heartbeats show that it has run until the end of its time.
   const bool is_overdue = has_sent_heartbeat_ && deadline_ == task_deadline_;
-  if (!has_finished(good))
-    fail_trial(report_,
-               is_overdue ? overdue_note(task_max_) : "its sync has stopped after it had applied the version");
+  const char* stopped = report_.phase == Phase::applying ? "its sync has stopped while it applied the version"
+                                                         : "its sync has stopped after it had applied the version";
+  if (!has_finished(good)) fail_trial(report_, is_overdue ? overdue_note(task_max_) : stopped);
   apply_event(report_, Event::withdrawal);
   report_.is_stopped = true;
   deadline_ = kNever;
