@@ -265,15 +265,19 @@ std::vector<Place> FaultInjector::contacts(Place place) const {
       if (const auto known = place_of(former.name)) all.push_back(*known);
     }
   }
-  const bool joins = join_again_.contains(place) ||
-                     std::ranges::any_of(joins_, [place](const auto& join) { return join.second == place; });
-  if (const auto anybody = joins ? anybody_but(place) : std::nullopt) all.push_back(*anybody);
+  bool joins_again = join_again_.contains(place);
+  for (const auto& [command, join] : joins_) {
+    if (join.place != place) continue;
+    all.push_back(join.contact);
+    joins_again = joins_again || !runs(join.contact);
+  }
+  if (const auto anybody = joins_again ? anybody_but(place) : std::nullopt) all.push_back(*anybody);
   return all;
 }
 
 void FaultInjector::join(Place place, Place contact) {
   ++commands_;
-  if (begun_) joins_[commands_] = place;
+  if (begun_) joins_[commands_] = {place, contact};
   cluster_.command(place, Join{CommandId{commands_}, {to_string(cluster_.config(contact).advertise)}});
 }
 
@@ -370,7 +374,7 @@ void FaultInjector::crash(Place place, const End& end) {
   actor.generation = cluster_.node(place).info().of<StateFigures>().generation;
   actor.paused = actor.stops = false;
   end.power ? cluster_.power_off(place) : cluster_.crash(place, end.takes);
-  std::erase_if(joins_, [place](const auto& join) { return join.second == place; });
+  std::erase_if(joins_, [place](const auto& join) { return join.second.place == place; });
   join_again_.erase(place);
 }
 

@@ -138,10 +138,14 @@ class FaultInjector {
   bool healed_ = false;
   bool has_replaced_seed_ = false;
   std::map<std::uint64_t, std::string> writes_;  // first keys of writes, by command
-  std::map<std::uint64_t, Place> joins_;         // requested since the clock's zero, by command
-  std::map<Place, Duration> join_again_;         // when
-  std::vector<Place> departed_;                  // visitors whose addresses have not been given to another
-  std::vector<Place> killed_;                    // by a deadly version
+  struct OpenJoin {
+    Place place = 0;
+    Place contact = 0;
+  };
+  std::map<std::uint64_t, OpenJoin> joins_;  // requested since the clock's zero, by command
+  std::map<Place, Duration> join_again_;     // when
+  std::vector<Place> departed_;              // visitors whose addresses have not been given to another
+  std::vector<Place> killed_;                // by a deadly version
   Duration zero_{};
 };
 

@@ -175,6 +175,7 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
       {1144812, "two members that had left took each other for witnesses of the time in between"},
       {1152005, "a member that had left trusted an agent without a sync that had been down since before the write"},
       {1161848, "the report of a barred member claimed an orderly end, and counted when the permission returned"},
+      {1196152, "the simulator took a join that was under way for one with a member that had started meanwhile"},
       {2040834, "the service of a barred member was broken, and the next member got the version all the same"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
