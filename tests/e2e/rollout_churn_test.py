@@ -171,14 +171,14 @@ def found_cluster_with_roles(fleet, tmp_path):
     return deployer, invite
 
 
-def bar_a_member_in_its_turn(fleet, tmp_path, **options):
+def bar_a_member_in_its_turn(fleet, tmp_path, state=None, **options):
     deployer, invite = found_cluster_with_roles(fleet, tmp_path)
     barred = invite("web")
     run(deployer, "kv put web/conf 1 --wait 2")
     fleet.sync(barred, soak="5m", **options)
     wait_until("the first version is done", lambda: rollout(deployer)["good"])
     run(deployer, "kv put web/conf 2")
-    wait_until("it tries the version", lambda: has(barred) == "2", 60)
+    wait_until("it tries the version", lambda: has(barred) == "2" and state in (None, rollout(deployer)["members"][0]["state"]), 60)
     run(deployer, f"identity certify {barred.name} --role none")
     wait_until("the deployer knows", lambda: "its role does not allow" in json.dumps(rollout(deployer)))
     return deployer, invite, barred
@@ -191,6 +191,19 @@ def test_a_barred_member_whose_command_hangs_keeps_its_turn_until_it_is_skipped(
     assert has(successor) == "1"
     run(deployer, f"rollout skip web {barred.name}")
     wait_until("the next member has the version", lambda: has(successor) == "2", 60)
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_barred_member_that_cannot_go_back_keeps_its_turn_and_is_named_afterwards(fleet, tmp_path, restarts):
+    deployer, invite, barred = bar_a_member_in_its_turn(fleet, tmp_path, then=f"test ! -e {tmp_path}/broken", state="soaking")
+    (tmp_path / "broken").touch()
+    if restarts:
+        barred.end(signal.SIGKILL)
+        barred.start()
+    fleet.sync(successor := invite("web"))
+    wait_until("the status says so", lambda: "going back has failed" in rollout(deployer)["line"], 60)
+    assert has(successor) == "1"
+    assert f"until their sync runs: {barred.name}" in run(deployer, "kv put web/conf 1 --wait applied")
 
 
 def test_a_barred_member_whose_sync_is_killed_halts_the_version(fleet, tmp_path):
@@ -221,9 +234,9 @@ def test_a_version_that_turns_a_barred_member_unhealthy_is_halted(fleet, tmp_pat
     wait_until("it is halted", lambda: rollout(deployer)["state"] == "halted", 60)
     wait_until("it has gone back", lambda: has(barred) == "1", 30)
     for one in (deployer, barred):
+        wait_until("it knows of the rollback", lambda one=one: "may keep" not in run(one, "rollout status web"))
         said = run(one, "rollout status web")
-        assert "web is critical" in said
-        assert "rollout skip" not in said and "may keep" not in said and "this version  " not in said
+        assert "web is critical" in said and "rollout skip" not in said and "this version  " not in said
 
 
 @pytest.mark.parametrize("restarts", ["nothing", "its agent", "its machine"])

@@ -1,5 +1,5 @@
-// What the others believe of a member that has lost its permission (Participant::barred_word). A member that holds
-// a turn could also halt the version by falling silent, so its word on that turn gives it no new power.
+// What the others believe of a member that has lost its permission (Participant::barred_word). A member that has
+// begun could also halt the version by falling silent, so its word on that trial gives it no new power.
 #pragma once
 
 #include "services/rollout/facts.h"

@@ -47,12 +47,25 @@ TEST_F(BarredInSoak, it_is_not_believed_about_another_run_or_trial) {
 }
 
 TEST_F(BarredInSoak, it_is_not_believed_without_a_turn) {
-  for (const Phase phase : {Phase::waiting, Phase::passed}) {
-    set("a", phase);
-    believe_barred_report(barred, failed);
-    believe_failed_run(barred, 7);
-    EXPECT_NE(verdict().due, Verdict::Due::halt);
-  }
+  set("a", Phase::waiting);
+  believe_barred_report(barred, failed);
+  believe_failed_run(barred, 7);
+  EXPECT_NE(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(BarredInSoak, its_failure_counts_after_it_has_passed) {
+  set("a", Phase::passed);
+  believe_barred_report(barred, failed);
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(BarredInSoak, the_doubt_of_its_agent_blocks_the_rollout_with_its_cause) {
+  barred.lacks_result = true;
+  failed.phase = Phase::waiting;
+  failed.note = "going back has failed";
+  believe_barred_report(barred, failed);
+  EXPECT_EQ(verdict().rollout.line(),
+            "blocked in stage 1 of 3: a has lost its permission, and going back has failed");
 }
 
 TEST_F(BarredInSoak, it_may_have_the_version_until_its_agent_says_that_its_sync_goes_back) {

@@ -40,10 +40,9 @@ struct OrderlyEnd {
 
 // What a member has said after it had lost the permission to report. It is believed only about its own trial.
 struct BarredWord {
-  std::string failed_in{};  // a trial
-  std::string failure{};
-  std::optional<std::uint64_t>
-      ended_run{};  // Report::started of a run whose sync has gone back, or does that by itself
+  std::string failed_in{};                   // a trial
+  std::string note{};                        // that failure, or why its agent does not confirm a clean rollback
+  std::optional<std::uint64_t> ended_run{};  // Report::started of a run whose sync has gone back
 };
 
 struct Participant {

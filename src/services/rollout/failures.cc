@@ -54,7 +54,7 @@ std::optional<End> find_past_failure(const JudgedRun& judged, const std::string&
   if (report.unknown_trial == trial) return halt_by(judged, name, name + ": " + report.unknown_failure);
   if (report.halted_trial == trial) return halt_by(judged, name, name + ": " + report.halted_failure);
   if (member.barred_word.failed_in == trial && (!judged.is_late || report.is_late))
-    return halt_by(judged, name, name + ": " + member.barred_word.failure);
+    return halt_by(judged, name, name + ": " + member.barred_word.note);
   if (member.wiped_in == trial && (!judged.is_late || member.was_wiped_in_late_turn))
     return halt_by(
         judged, name,
@@ -99,7 +99,10 @@ std::optional<End> find_lost_member(const JudgedRun& judged) {
     const bool has_departed = !judged.is_late && judged.run.plan && judged.run.plan->gone.contains(name);
     if (!member.is_silent() || judged.is_skipped(name) || has_departed) continue;
     if (!judged.is_watched(member) && !lost_by_others.contains(name)) continue;
-    End failure = halt_by(judged, name, name + " went down after it had begun to apply the version");
+    const std::string& doubt = member.barred_word.note;
+    End failure =
+        halt_by(judged, name,
+                name + " went down after it had begun to apply the version" + (doubt.empty() ? "" : "; " + doubt));
     failure.is_by_silence = true;
     return failure;
   }

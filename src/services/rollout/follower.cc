@@ -217,6 +217,8 @@ void Follower::on_no_answer(Time now, Silence why, Duration waited) {
   report.is_edited = true;
   save(encode(report));
   leave_trial();
+  // No task follows whose result would tell the others.
+  if (why == Silence::refused && step_.done.empty()) step_.fault = machine_.error();
 }
 
 StepRollout Follower::last_step() {

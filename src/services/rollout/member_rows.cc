@@ -37,11 +37,8 @@ MemberState reported_state(const Facts& facts, const Participant& member, bool i
 std::string note_of(const Facts& facts, const Participant& member) {
   const Run& run = facts.shown();
   const Report& report = member.report;
-  if (member.is_barred) {
-    const bool has_failed_since = member.barred_word.failed_in == run.trial();
-    return "its role does not allow it to take part" +
-           (has_failed_since ? "; its trial has failed: " + member.barred_word.failure : "");
-  }
+  if (const std::string& note = member.barred_word.note; member.is_barred)
+    return "its role does not allow it to take part" + (note.empty() ? "" : "; " + note);
   if (!member.is_known() && !member.end) return "it has no sync, is down, or was removed or revoked";
   const bool has_failed = member.phase_in(run.trial()) == Phase::failed;
   const bool was_unhealthy = report.trial == run.trial() && report.has_turned_unhealthy;
@@ -155,6 +152,12 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
     const bool keeps_it =
         member.is_known() && member.report.format < kReportFormat && member.report.has == facts.shown().version;
     if (keeps_it && verdict.course == Verdict::Course::go_back) add(name, 0);
+  }
+  // It no longer counts, but may still run a version that has not passed.
+  for (const auto& [name, member] : facts.members) {
+    const bool is_unconfirmed = member.barred_word.ended_run != member.report.started;
+    const bool may_keep_it = member.is_barred && may_have_gone_back(member) && is_unconfirmed;
+    if (may_keep_it && !facts.once_good.contains(member.report.tried)) add(name, 0);
   }
   if (!verdict.lost.empty()) add(verdict.lost, 0);  // it holds up the rollout even after `force-leave`
   rollout.ended_in_trial = members_ended_in_trial(facts);

@@ -1,10 +1,11 @@
 // The steps of a barred member are refused, and its reports are dropped. So the others cannot tell whether its sync
 // has gone back, or has died of the version. Its agent still sees that in the refused steps (session_barred.cc),
 // and is believed about this one thing (missed_ends.h and hand_over.h). This class keeps which runs have ended, and
-// when.
+// when, and whether anything casts doubt on such an end.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
 #include "services/rollout/facts.h"
@@ -18,8 +19,18 @@ class OwnEnds {
   void on_barred(Time now, const Report& report) { runs_[report.prefix] = {report.started, now}; }
   // If this agent has started since, only the sync knows how the run has ended.
   void on_refused_step(Time now, const StepRollout& step);
-  void on_accepted_step(const std::string& prefix) { runs_.erase(prefix); }
-  // By prefix. An end is orderly unless the session of its prefix is still going back, or has failed.
+  void on_accepted_step(const std::string& prefix);
+  // The sync has left its trial, but the next member must not simply take its place.
+  struct Doubt {
+    std::string why;
+    bool is_failed_rollback = false;
+    bool operator==(const Doubt&) const = default;
+  };
+  std::optional<Doubt> doubt(const std::string& prefix) const;
+  // Adds that doubt, if there is one, to the report that the member publishes.
+  Report with_doubt(Report report) const;
+  // By prefix, without those in doubt. An end is orderly unless the session of its prefix is still going back, or
+  // has failed.
   std::map<std::string, OrderlyEnd> all(Time now) const;
 
  private:
@@ -27,7 +38,12 @@ class OwnEnds {
     std::uint64_t run = 0;  // Report::started
     Time known_since{};
   };
-  std::map<std::string, LastRun> runs_;  // by prefix
+  void note_doubt(const StepRollout& step, const Report& saved);
+
+  // All by prefix.
+  std::map<std::string, LastRun> runs_;
+  std::map<std::string, std::string> unhealthy_;  // by the last refused step with the version
+  std::map<std::string, Doubt> doubts_;
 };
 
 }  // namespace hearsay::services::rollout

@@ -45,4 +45,25 @@ TEST_F(EndOfBarredMember, is_told_by_a_restarted_agent_only_if_the_sync_has_left
   EXPECT_TRUE(is_told_after(saved));
 }
 
+TEST_F(EndOfBarredMember, is_not_told_if_its_service_was_unhealthy_until_it_went_back) {
+  for (const char* unhealthy : {"", "web is critical"}) {
+    ends.on_accepted_step("web/");
+    const std::string memory = encode(in_phase(Phase::soaking));
+    ends.on_refused_step(now, {.prefix = "web/", .stages = "1", .memory = memory, .unhealthy = "web is starting"});
+    ends.on_refused_step(now, {.prefix = "web/", .stages = "1", .memory = memory, .unhealthy = unhealthy});
+    Report gone_back = saved;
+    gone_back.is_edited = true;
+    EXPECT_EQ(is_told_after(gone_back), *unhealthy == 0);
+    EXPECT_TRUE(ends.with_doubt(gone_back).note.ends_with(unhealthy));
+  }
+}
+
+TEST_F(EndOfBarredMember, is_not_told_if_going_back_has_failed) {
+  saved.is_edited = saved.has_ended = true;
+  ends.on_refused_step(now, {.prefix = "web/", .stages = "1", .memory = encode(saved), .fault = "exit status 1"});
+  EXPECT_FALSE(is_told_after(saved)) << "a new process of the sync has forgotten that";
+  EXPECT_FALSE(ends.with_doubt(saved).has_ended);
+  EXPECT_TRUE(ends.with_doubt(saved).note.ends_with("exit status 1"));
+}
+
 }  // namespace hearsay::services::rollout::test

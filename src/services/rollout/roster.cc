@@ -171,6 +171,7 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
     seen_[name].end.on_report(context, context.members.find(name), member, *report);
     if (has_restarted) former_->ends().forget_before_run(facts.prefix, name, report->started);
     member.report = *std::move(report);
+    if (member.barred_word.failed_in != member.report.trial) member.barred_word.note.clear();
   }
   observe(context, facts, name, member);
 }

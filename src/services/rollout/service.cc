@@ -87,7 +87,10 @@ Report Rollouts::report_to_publish(const Context& context, const Session& sessio
 }
 
 void Rollouts::publish(Context& context, const Session& session) {
-  const Report report = report_to_publish(context, session);
+  publish(context, own_ends_.with_doubt(report_to_publish(context, session)));
+}
+
+void Rollouts::publish(Context& context, const Report& report) {
   const StateWrite write{report_key(report.prefix), encode(report), report.is_stopped ? kStoppedShown : Duration{}};
   registry_->on_command(context, Ask(CommandId{}, WriteState{{write}, true, true}));
 }
@@ -131,14 +134,26 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
 
 void Rollouts::on_command(Context& context, CommandId id, const NoteRefusedStep& refused) {
   const std::string& prefix = refused.step.prefix;
+  const auto doubt_before = own_ends_.doubt(prefix);
   own_ends_.on_refused_step(context.now.steady, refused.step);
-  if (const auto found = sessions_.find(prefix); found != sessions_.end() && found->second.is_going_back()) {
+  const bool has_new_doubt = own_ends_.doubt(prefix) != doubt_before;
+  if (const auto found = sessions_.find(prefix); found != sessions_.end()) {
     Session& session = found->second;
     const Tracker& tracker = trackers_.at(report_key(prefix));
+    const bool was_going_back = session.is_going_back();
+    const bool had_failed = session.has_failed_while_barred();
     session.on_refused_step(context.now.steady, refused.step, tracker.facts(), tracker.verdicts());
-    share_own_result(context, prefix);
-    if (!session.is_going_back()) publish(context, session);
+    if (has_new_doubt || was_going_back != session.is_going_back() ||
+        had_failed != session.has_failed_while_barred())
+      publish(context, session);
+  } else if (has_new_doubt) {
+    // This agent has started since the member was barred.
+    Report saved = decode<Report>(refused.step.memory);
+    saved.is_edited = false;
+    saved.is_stopped = saved.has_ended = true;
+    publish(context, own_ends_.with_doubt(std::move(saved)));
   }
+  share_own_result(context, prefix);
   done<NoteRefusedStep>(context, id, {});
 }
 
@@ -240,6 +255,7 @@ void Rollouts::share_own_result(const Context& context, const std::string& prefi
 }
 
 bool Rollouts::lacks_orderly_end(const std::string& prefix) const {
+  if (own_ends_.doubt(prefix)) return true;
   const auto found = sessions_.find(prefix);
   return found != sessions_.end() && (found->second.is_going_back() || found->second.has_failed_while_barred());
 }

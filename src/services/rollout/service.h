@@ -62,6 +62,7 @@ class Rollouts final : public Service {
   void track_recorded_prefixes(const std::vector<std::string>& changed_keys);
   Report report_to_publish(const Context& context, const Session& session) const;
   void publish(Context& context, const Session& session);
+  void publish(Context& context, const Report& report);
 
   // In service_hand_over.cc.
   void begin_new_run(Context& context);

@@ -122,6 +122,7 @@ void Session::on_silence(const std::string& good) {
   if (!has_finished(good)) fail_trial(report_, is_overdue ? overdue_note(task_max_) : stopped);
   apply_event(report_, Event::withdrawal);
   report_.is_stopped = true;
+  is_going_back_ = false;
   deadline_ = kNever;
 }
 

@@ -34,9 +34,7 @@ class Session {
   void on_refused_step(Time now, const StepRollout& step, const Facts& facts, const Verdicts& verdicts);
   void on_allowed();
   // It was barred in its trial, and its sync has yet to go back.
-  bool is_going_back() const {
-    return is_barred_ && (report_.phase == Phase::applying || report_.phase == Phase::soaking);
-  }
+  bool is_going_back() const { return is_going_back_; }
   bool has_failed_while_barred() const { return is_barred_ && report_.phase == Phase::failed; }
   // Whether others may continue without this member on its mere word that it ends. They may lack its report.
   bool can_vouch_for_end(const Facts& facts) const;
@@ -95,6 +93,8 @@ class Session {
   void bear_witness(const Input& in);
 
   // session_barred.cc
+  void watch_barred_trial(const Input& in);
+  bool may_have_gone_back_unsaid(const Input& in) const;
   void end_barred_trial();
 
   // session_answer.cc
@@ -135,6 +135,7 @@ class Session {
   bool has_taken_good_ = false;             // as its first files
   bool had_contact_ = false;                // with another member, during this trial
   bool is_barred_ = false;
+  bool is_going_back_ = false;
   Time refused_since_ = kNever;  // heartbeats do not count, because its commands are still running then
 };
 

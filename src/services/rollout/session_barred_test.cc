@@ -83,6 +83,26 @@ TEST_F(BarredSession, begins_its_trial_again_when_the_permission_returns_before_
   EXPECT_TRUE(has_ended_in_order());
 }
 
+TEST_F(BarredSession, is_still_watched_after_it_has_passed) {
+  bar_after(12);
+  ASSERT_EQ(session->report().phase, Phase::passed);
+  refuse(2);
+  step.unhealthy = "web is critical";
+  refuse(1);
+  EXPECT_TRUE(session->has_failed_while_barred());
+  EXPECT_FALSE(session->report().has_ended) << "it still has the version";
+}
+
+TEST_F(BarredSession, waits_for_the_word_of_a_program_that_can_say_that_it_has_gone_back) {
+  step.has_gone_back = false;
+  bar_after(2);
+  refuse(30);
+  EXPECT_TRUE(session->is_going_back());
+  step.has_gone_back = true;
+  refuse(1);
+  EXPECT_TRUE(has_ended_in_order());
+}
+
 TEST_F(BarredSession, fails_if_its_sync_is_replaced) {
   bar_after(2);
   step.process = "second";

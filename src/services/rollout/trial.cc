@@ -52,4 +52,10 @@ bool has_left_trial_by_itself(const Report& saved) {
   return saved.phase == Phase::waiting && (saved.has_ended || saved.is_edited);
 }
 
+bool says_it_has_gone_back(const StepRollout& step) {
+  const Report saved = decode<Report>(step.memory);
+  const bool has_gone_back_after_failure = saved.phase == Phase::failed && saved.is_edited;
+  return has_left_trial_by_itself(saved) || has_gone_back_after_failure || step.has_gone_back.value_or(false);
+}
+
 }  // namespace hearsay::services::rollout

@@ -29,5 +29,7 @@ void end_in_order(Report& report);
 // Whether a sync has saved this when it went back or ended. Any other report without a trial may be from a backup
 // that was made before the trial.
 bool has_left_trial_by_itself(const Report& saved);
+// With or without a failure. If the step has a fault and no `done`, going back has not worked.
+bool says_it_has_gone_back(const StepRollout& step);
 
 }  // namespace hearsay::services::rollout

@@ -93,6 +93,8 @@ std::span<const std::string> members_with_turn(const Queue& queue) {
 std::optional<Wait> wait_for_hindered_member(const JudgedRun& judged, const std::string& name) {
   const Participant& member = judged.facts.member(name);
   if (member.is_up() && member.report.is_stuck) return Wait{name + ": " + member.report.note, Cause::member_stuck};
+  if (member.is_barred && member.presence == Presence::unsure && !member.barred_word.note.empty())
+    return Wait{name + " has lost its permission, and " + member.barred_word.note, Cause::member_silent};
   if (member.is_barred && member.lacks_result && member.absent_for >= kAbsentWait + kReportWait)
     return Wait{name +
                     " has lost its permission, and has not confirmed that it went back without a failure; see its "
