@@ -101,6 +101,14 @@ def test_a_success_names_the_members_that_have_shut_down_in_their_trial(fleet):
     assert f"so check that it was not the cause: {second.name}" in run(first, "rollout status web --wait")
 
 
+def test_a_write_after_a_halt_warns_of_the_halted_changes_that_it_keeps(fleet):
+    first, _ = fleet.in_order(2)
+    run(first, "kv put web/conf bad --wait applied", 1)
+    assert "changes of the one that was stopped: web/conf\n" in run(first, "kv put web/other 1 --wait applied", 1)
+    run(first, "kv delete web/other")
+    assert "warning" not in run(first, "kv put web/conf 3 --wait applied")
+
+
 def test_a_success_names_a_member_that_has_left_in_its_trial(fleet):
     first, second = fleet.in_order(2, soak="4s", stages="1")
     run(first, "kv put web/conf 3")

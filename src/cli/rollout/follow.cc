@@ -9,6 +9,7 @@
 #include "base/duration_text.h"
 #include "base/listed.h"
 #include "cli/client/incomplete.h"
+#include "cli/rollout/halted_changes.h"
 #include "cli/rollout/holders.h"
 #include "cli/rollout/progress.h"
 #include "cli/rollout/summary.h"
@@ -64,6 +65,7 @@ class FollowedRollout {
                        prefix_ + " is empty now, and that is never applied, so the directories stay as they are",
                        ""});
     if (is_taken_back(last_) && !is_back_despite_halt()) return await_going_back();
+    maybe_warn_of_halted_changes(client);
     running_at_ = seen_at_;
     has_seen_stages_ = has_seen_stages_ || last_.now.version != last_.good;
     await_success(client);
@@ -119,6 +121,13 @@ class FollowedRollout {
       if (waits && told_notes_.insert(member.name).second)
         print_(printable(member.name + ": " + member.note) + "\n");
     }
+  }
+
+  void maybe_warn_of_halted_changes(const ApiClient& client) {
+    const bool follows_halt = wait_.is_still_written && wait_.stopped_prefixes.contains(prefix_);
+    if (!follows_halt || std::exchange(has_looked_for_halted_changes_, true)) return;
+    if (const auto warning = warning_of_halted_changes(client, last_, wait_.written_keys); !warning.empty())
+      print_(warning);
   }
 
   Result<void> read_state(const ApiClient& client) {
@@ -239,6 +248,7 @@ class FollowedRollout {
   std::set<std::string> told_notes_;  // of these members
   bool has_ended_ = false;
   bool has_seen_stages_ = false;
+  bool has_looked_for_halted_changes_ = false;
   bool is_unconfirmed_ = false;
   Answer answer_ = Answer::state;
   std::optional<Error> error_;
@@ -312,11 +322,14 @@ Result<RolloutWait> RolloutWait::of_keys(const ApiClient& client, const std::vec
   if (timeout && wait.timeout.value_or(Duration{}) <= Duration{})
     return fail(Errc::invalid_argument, "\"" + *timeout + "\" is not a valid timeout",
                 "write for example --timeout 30m");
+  wait.written_keys.insert(keys.begin(), keys.end());
   const auto staged = rollouts_by_prefix(client, keys);
   if (!staged) return Failure(staged.error());
   for (const auto& entry : *staged) {
     const std::string& prefix = entry.first;
-    if (entry.second.now.version != entry.second.good) wait.unfinished_prefixes.insert(prefix);
+    const bool is_unfinished = entry.second.now.version != entry.second.good;
+    if (is_unfinished) wait.unfinished_prefixes.insert(prefix);
+    if (is_unfinished && is_taken_back(entry.second)) wait.stopped_prefixes.insert(prefix);
     const auto is_under_it = [&](const std::string& key) { return key.starts_with(prefix); };
     if (std::ranges::any_of(keys, is_under_it)) wait.prefixes.push_back(prefix);
     std::erase_if(wait.unstaged_keys, is_under_it);

@@ -30,6 +30,8 @@ class RolloutWait {
   std::optional<Duration> timeout;
   std::vector<std::string> unstaged_keys{};     // under none of the prefixes
   std::set<std::string> unfinished_prefixes{};  // before the write, these did not have their last good values
+  std::set<std::string> stopped_prefixes{};     // those of them whose version was halted or aborted
+  std::set<std::string> written_keys{};
   // Whether the command's own write is still in force under this prefix. Empty: it has written nothing.
   std::function<Result<bool>(const std::string& prefix)> is_still_written{};
 };
