@@ -296,6 +296,18 @@ TEST_F(RolloutJudge, the_member_that_has_replaced_the_first_one_fails_in_the_fir
   EXPECT_EQ(with_member_rows(facts, verdict()).members.at(1).stage, 1u);
 }
 
+TEST_F(RolloutJudge, a_halt_does_not_show_a_member_of_the_first_stage_that_has_returned_in_a_later_one) {
+  facts.present.plan->order = {"b", "c", "d", "e", "f", "a"};
+  facts.present.plan->interrupted = {"a"};
+  facts.members.at("a").report.tried = facts.members.at("b").report.tried = "new";
+  set("b", Phase::failed);
+  facts.present.halt = verdict().failure;
+  const std::vector<Rollout::Member> rows = with_member_rows(facts, verdict()).members;
+  EXPECT_EQ(rows.at(1).name, "c");
+  EXPECT_EQ(rows.back().stage, 0u);
+  EXPECT_TRUE(rows.back().note.starts_with("it had left or shut down during its turn"));
+}
+
 TEST_F(RolloutJudge, a_member_that_a_tag_excludes_is_not_shown_as_a_stage_or_as_late) {
   facts.members.at("a").report.excluded = "new";
   EXPECT_EQ(verdict().rollout.reason, "its --tag excludes a, so the next member takes that place");

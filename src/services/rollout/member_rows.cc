@@ -90,8 +90,19 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
     row.status = MemberState::skipped;
     if (row.note.empty()) row.note = "the changes are for other members (--tag)";
   }
+  if (row.note.empty() && was_replaced_before_halt(run, name))
+    row.note = "it had left or shut down during its turn, and another member had taken its place";
   row.state = name_of(row.status);
   return row;
+}
+
+// Members may have come or gone since a halt, but their rows must still tell how far the version had got.
+std::uint32_t stage_shown(const Run& run, const Queue& queue, std::size_t place) {
+  const std::string& name = queue.order[place];
+  const std::uint32_t stage = queue.stage_at(place);
+  if (!run.halt || run.halt->stage == 0) return stage;
+  if (run.halt->member == name) return run.halt->stage;
+  return was_replaced_before_halt(run, name) && stage > run.halt->stage ? 0 : stage;
 }
 
 // The plan has those that the cluster has forgotten. The reports have late members, and those that the plan has not
@@ -125,12 +136,8 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
   const auto add = [&](const std::string& name, std::uint32_t stage) {
     if (listed.insert(name).second) rollout.members.push_back(row_of(facts, name, stage, is_for_all));
   };
-  const std::optional<End>& halt = facts.shown().halt;
-  for (std::size_t place = 0; rollout.stages > 0 && place < queue.order.size(); ++place) {
-    // Others may have come or gone since the halt.
-    const bool has_halted_it = halt && halt->stage != 0 && halt->member == queue.order[place];
-    add(queue.order[place], has_halted_it ? halt->stage : queue.stage_at(place));
-  }
+  for (std::size_t place = 0; rollout.stages > 0 && place < queue.order.size(); ++place)
+    add(queue.order[place], stage_shown(facts.shown(), queue, place));
   const std::string stages = facts.present.plan ? facts.present.plan->stages : common_stages(facts);
   for (const auto& [name, member] : facts.members) {
     if (member.is_reporting && !member.has_left) add(name, 0);

@@ -129,6 +129,7 @@ void arrange(Queue& queue, const Facts& facts, const Run& run, const std::string
   const std::string trial = run.trial();
   const auto phase_of = [&](const std::string& name) { return facts.member(name).phase_in(trial); };
   const auto rank_of = [&](const std::string& name) -> std::size_t {
+    if (was_replaced_before_halt(run, name)) return 1;
     // After a halt, those that had passed are waiting again.
     if (run.halt)
       return facts.member(name).report.tried == run.version || facts.member(name).wiped_in == trial ? 0 : 1;
@@ -269,6 +270,11 @@ Queue late_queue(const Facts& facts) {
                         [&](const std::string& name) { return !facts.member(name).report.is_held_up; });
   arrange(queue, facts, run, run.plan ? run.plan->stages : common_stages(facts));
   return queue;
+}
+
+bool was_replaced_before_halt(const Run& run, const std::string& name) {
+  const bool is_halted_in_stage = run.halt && run.halt->stage != 0;
+  return is_halted_in_stage && run.halt->member != name && run.plan && run.plan->interrupted.contains(name);
 }
 
 std::vector<std::string> stranded_members(const Facts& facts, const Queue& queue) {

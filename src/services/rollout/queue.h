@@ -64,6 +64,8 @@ bool has_returned(const Facts& facts, const std::string& name);
 // The member has lost its disk since the run that the plan names, and this node never had a report of that run. So
 // neither of them can tell whether the version has killed it.
 bool may_have_forgotten_trial(const Facts& facts, const std::string& name);
+// The run is halted, and this member had ended in a turn that another one has taken over.
+bool was_replaced_before_halt(const Run& run, const std::string& name);
 // If no other member is left, these skipped ones would wait for ever for the last stage to end. They are up, and
 // have not failed. `queue` is that of the present version.
 std::vector<std::string> stranded_members(const Facts& facts, const Queue& queue);
