@@ -171,6 +171,9 @@ std::string rollout_remarks(const api::Rollout& rollout) {
             : "it is the first version, so members keep it if they have passed with it, or had no other files\n";
   if (is_in_state(rollout, Rollout::State::aborted) && is_after_stages(rollout))
     text += "the abort has reached them too late; to go back, write the earlier values\n";
+  // On an agent outside its cluster, a skip would start a second rollout of the version.
+  if (rollout.now.reason.contains("`hearsay join`"))
+    text += "before any other order, join the cluster if it still runs: hearsay join ADDRESS\n";
   if (rollout.cause == name_of(Rollout::Cause::too_few_members) && !members_awaited(rollout).empty())
     text +=
         "skip only members that are gone: if this agent is the one that is cut off, the others continue by "

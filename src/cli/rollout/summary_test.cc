@@ -18,6 +18,14 @@ TEST(RolloutSummary,
   EXPECT_THAT(rollout_remarks(rollout), testing::EndsWith("to continue without it: hearsay rollout skip web/ b\n"));
 }
 
+TEST(RolloutSummary, an_agent_that_may_have_left_is_told_to_join_before_it_is_told_to_skip) {
+  api::Rollout rollout;
+  rollout.now.reason = "if this agent had left, and its cluster still runs, use `hearsay join`";
+  rollout.cause = "too_few_members";
+  rollout.members = {{.name = "a", .state = "down"}};
+  EXPECT_THAT(rollout_remarks(rollout), testing::ContainsRegex("hearsay join ADDRESS\n.*hearsay rollout skip"));
+}
+
 TEST(RolloutSummary, it_says_how_a_member_was_that_has_ended_in_its_trial) {
   api::Rollout rollout;
   rollout.members = {{.name = "a", .state = "down", .note = "it had turned unhealthy"}};
