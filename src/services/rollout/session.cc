@@ -209,7 +209,7 @@ void Session::take_result(const StepRollout& step) {
   holder_ = step.holder;
   report_.stages = normal_stages(step.stages);
   report_.is_edited = report_.is_stopped = report_.has_ended = false;
-  take_last_fault(step);
+  take_last_error(step);
   notice_new_process(step);
   if (!is_done(step)) return;
   report_.has = step.fault.empty() ? task_.version : "";
@@ -221,9 +221,9 @@ void Session::take_result(const StepRollout& step) {
 }
 
 // A program that ends with an exception may still name the task before in `done`, and cannot correct that any more.
-void Session::take_last_fault(const StepRollout& step) {
-  const bool is_new_fault = std::exchange(fault_, step.fault) != step.fault && !step.fault.empty();
-  if (step.is_stopping && is_new_fault && task_.is_trial) fail_trial(report_, step.fault);
+void Session::take_last_error(const StepRollout& step) {
+  const bool is_new_error = std::exchange(last_error_, step.fault) != step.fault && !step.fault.empty();
+  if (step.is_stopping && is_new_error && task_.is_trial) fail_trial(report_, step.fault);
 }
 
 // A program that has forgotten a task that it had done is another process, even if it does not say so.

@@ -69,7 +69,7 @@ class Session {
   void notice_gap(const Input& in);
   void forget_last_task(const StepRollout& step);
   void take_result(const StepRollout& step);
-  void take_last_fault(const StepRollout& step);
+  void take_last_error(const StepRollout& step);
   void notice_new_process(const StepRollout& step);
   void limit_task_time(const Input& in);
   void maybe_keep_first_version(const StepRollout& step);
@@ -105,8 +105,8 @@ class Session {
 
   std::string self_;
   std::string holder_;
-  std::string process_;  // that has taken the last step
-  std::string fault_;    // of that step
+  std::string process_;     // that has taken the last step
+  std::string last_error_;  // of that step
   Report report_;
   RolloutTask task_;
   Time goes_back_at_ = kNever;  // the program, if this node is paused and answers no step until then

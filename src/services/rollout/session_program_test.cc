@@ -50,7 +50,7 @@ TEST_F(RolloutProgramInSoak, gets_another_turn_after_it_has_gone_back_and_its_ma
   EXPECT_EQ(own().turns, 2u);
 }
 
-TEST_F(RolloutProgramInSoak, a_new_fault_in_its_last_step_counts_even_if_it_names_the_task_before) {
+TEST_F(RolloutProgramInSoak, a_new_error_in_its_last_step_counts_even_if_it_names_the_task_before) {
   step.done = "old";
   step.fault = "it cannot load the version";
   step.is_stopping = true;
@@ -59,7 +59,7 @@ TEST_F(RolloutProgramInSoak, a_new_fault_in_its_last_step_counts_even_if_it_name
   EXPECT_EQ(session->report().note, step.fault);
 }
 
-TEST_F(RolloutProgramInSoak, the_fault_of_the_task_before_does_not_make_its_end_a_failure) {
+TEST_F(RolloutProgramInSoak, the_error_of_the_task_before_does_not_make_its_end_a_failure) {
   step.done = "old";
   step.fault = "the version before did not load";
   session->step(now += 1s, step, facts, judge(facts));
