@@ -153,7 +153,7 @@ TEST(SimSpread, the_curve_goes_to_a_file) {
   ASSERT_EQ(spread("--nodes 100 --fanout 2 --trials 20 --csv " + file).status, kDone);
   std::ifstream text(file);
   std::string names, first, second;
-  std::getline(text, names) && std::getline(text, first) && std::getline(text, second);
+  ASSERT_TRUE(std::getline(text, names) && std::getline(text, first) && std::getline(text, second));
   EXPECT_EQ(names, "round,informed,theory,complete");
   EXPECT_THAT(first, testing::StartsWith("0,1,1,0"));
   EXPECT_THAT(second, testing::StartsWith("1,3,"));
