@@ -85,9 +85,10 @@ class FollowedRollout {
       return end(
           Error{code, why + "; " + told_.line, "`hearsay rollout status " + prefix_ + "` shows the members"});
     const bool is_blocked = is_in_state(last_, Rollout::State::blocked);
+    const bool can_abort = last_.now.version != last_.good && !advises_join(last_);
     end(Error{code, why + ", and the rollout of " + prefix_ + (is_blocked ? " is " + last_.line : " continues"),
-              last_.now.version == last_.good ? "`hearsay rollout status " + prefix_ + "` shows it"
-                                              : "`hearsay rollout abort " + prefix_ + "` takes it back"});
+              can_abort ? "`hearsay rollout abort " + prefix_ + "` takes it back"
+                        : "`hearsay rollout status " + prefix_ + "` shows it"});
   }
 
  private:

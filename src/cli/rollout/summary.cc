@@ -109,6 +109,10 @@ bool is_taken_back(const api::Rollout& rollout) {
   return is_in_state(rollout, Rollout::State::halted) || is_in_state(rollout, Rollout::State::aborted);
 }
 
+bool advises_join(const api::Rollout& rollout) {
+  return is_in_state(rollout, Rollout::State::blocked) && rollout.now.reason.contains("`hearsay join`");
+}
+
 std::vector<std::string> members_with_good(const api::Rollout& rollout) {
   return members_with(rollout,
                       [&](const auto& member) { return !is_left_out(member) && member.version == rollout.good; });
@@ -171,8 +175,7 @@ std::string rollout_remarks(const api::Rollout& rollout) {
             : "it is the first version, so members keep it if they have passed with it, or had no other files\n";
   if (is_in_state(rollout, Rollout::State::aborted) && is_after_stages(rollout))
     text += "the abort has reached them too late; to go back, write the earlier values\n";
-  // On an agent outside its cluster, a skip would start a second rollout of the version.
-  if (rollout.now.reason.contains("`hearsay join`"))
+  if (advises_join(rollout))
     text += "before any other order, join the cluster if it still runs: hearsay join ADDRESS\n";
   if (rollout.cause == name_of(Rollout::Cause::too_few_members) && !members_awaited(rollout).empty())
     text +=

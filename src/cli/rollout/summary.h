@@ -17,6 +17,8 @@ inline bool is_in_state(const api::RolloutMember& member, Rollout::MemberState s
 }
 // It is halted or aborted.
 bool is_taken_back(const api::Rollout& rollout);
+// The agent may have left its cluster. Its orders would then be about a rollout that has long continued without it.
+bool advises_join(const api::Rollout& rollout);
 
 // These three name members that are up.
 std::vector<std::string> members_with_good(const api::Rollout& rollout);

@@ -20,6 +20,7 @@ TEST(RolloutSummary,
 
 TEST(RolloutSummary, an_agent_that_may_have_left_is_told_to_join_before_it_is_told_to_skip) {
   api::Rollout rollout;
+  rollout.now.state = "blocked";
   rollout.now.reason = "if this agent had left, and its cluster still runs, use `hearsay join`";
   rollout.cause = "too_few_members";
   rollout.members = {{.name = "a", .state = "down"}};
