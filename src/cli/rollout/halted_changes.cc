@@ -27,7 +27,8 @@ std::string warning_of_halted_changes(const ApiClient& client, const api::Rollou
   std::erase_if(kept, [&](const std::string& key) { return written_keys.contains(key); });
   if (kept.empty()) return "";
   return "warning: this version still has changes of the one that was stopped: " + printable(base::listed(kept)) +
-         "\n  if they were the cause, stop it now: hearsay rollout abort " + printable(prefix) + "\n";
+         "\n  if they were the cause, run `hearsay rollout abort " + printable(prefix) +
+         "` now, and then undo them\n";
 }
 
 }  // namespace hearsay::cli
