@@ -16,7 +16,8 @@ bool is_watched_in_run(const Participant& member, std::uint64_t run) {
 void believe_barred_report(Participant& member, const Report& told) {
   if (told.started != member.report.started || told.trial != member.report.trial) return;
   BarredWord& word = member.barred_word;
-  word.ended_run = told.has_ended ? std::optional(told.started) : std::nullopt;
+  const bool has_gone_back = told.has_ended && told.has != told.tried;
+  word.ended_run = has_gone_back ? std::optional(told.started) : std::nullopt;
   if (!is_watched_in_run(member, told.started) || has_begun(told.phase)) return;
   if (told.phase == Phase::failed) word.failed_in = told.trial;
   if (told.phase == Phase::failed || word.failed_in != told.trial)

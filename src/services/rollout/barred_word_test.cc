@@ -1,6 +1,7 @@
 #include "services/rollout/barred_word.h"
 
 #include "services/rollout/fleet_test.h"
+#include "services/rollout/plan.h"
 
 namespace hearsay::services::rollout::test {
 
@@ -59,6 +60,14 @@ TEST_F(BarredInSoak, its_failure_counts_after_it_has_passed) {
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
 }
 
+TEST_F(BarredInSoak, it_keeps_its_place_while_it_goes_back_even_if_it_has_passed) {
+  set("a", Phase::passed);
+  set("a", Presence::departed);
+  EXPECT_EQ(revise_plan(facts).order.front(), "a");
+  set("a", Presence::departed, kAbsentWait);
+  EXPECT_EQ(revise_plan(facts).order.front(), "b");
+}
+
 TEST_F(BarredInSoak, the_doubt_of_its_agent_blocks_the_rollout_with_its_cause) {
   barred.lacks_result = true;
   failed.phase = Phase::waiting;
@@ -72,6 +81,9 @@ TEST_F(BarredInSoak, it_may_have_the_version_until_its_agent_says_that_its_sync_
   EXPECT_EQ(row().version, "");
   EXPECT_EQ(row().last_tried, "new");
   failed.has_ended = true;
+  believe_barred_report(barred, failed);
+  EXPECT_EQ(row().last_tried, "new") << "its sync has ended, and kept the version";
+  failed.has.clear();
   believe_barred_report(barred, failed);
   EXPECT_EQ(row().last_tried, "");
 }

@@ -2,6 +2,7 @@
 #include "services/rollout/permission.h"
 
 #include "services/rollout/census.h"
+#include "services/rollout/plan.h"
 #include "services/rollout/roster.h"
 #include "services/rollout/service.h"
 #include "support/component_fixture.h"
@@ -80,6 +81,24 @@ TEST_F(RolloutPermission, the_farewell_of_a_barred_member_frees_its_turn_only_wi
   EXPECT_EQ(facts.member("m10").presence, Presence::unsure);
   roster.on_told_end(with_keys(), facts, "m10", {.run = 7, .is_announced = true});
   EXPECT_EQ(facts.member("m10").presence, Presence::departed);
+}
+
+TEST_F(RolloutPermission, a_barred_member_that_has_passed_must_confirm_its_rollback_too) {
+  Roster roster(former);
+  facts.present = {"new", "2"};
+  facts.good = {"old", "1"};
+  submit(alive("m10", 1, 10));
+  const Report passed{.prefix = "web/",
+                      .trial = facts.present.trial(),
+                      .phase = Phase::passed,
+                      .format = kReportFormat,
+                      .started = 7};
+  roster.on_report(with_keys(), facts, "m10", passed);
+  bar(10);
+  roster.on_report(with_keys(), facts, "m10", std::nullopt);
+  steady += kAbsentWait;
+  roster.refresh(with_keys(), facts);
+  EXPECT_TRUE(facts.member("m10").lacks_result);
 }
 
 TEST_F(RolloutPermission, a_barred_member_cannot_make_up_participants) {

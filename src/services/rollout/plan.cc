@@ -114,7 +114,9 @@ class Revision {
     const bool was_interrupted = member.report.trial == trial_ && member.report.interruptions > 0;
     if (member.presence == Presence::departed) {
       const bool is_unfinished = has_begun(phase) && phase != Phase::passed;
-      if (is_unfinished && member.absent_for < kAbsentWait) return false;
+      // One that is only barred keeps running the version for a while, even if it has passed.
+      const bool is_going_back = is_unfinished || (member.is_barred && phase == Phase::passed);
+      if (is_going_back && member.absent_for < kAbsentWait) return false;
       // An announcement harms no machine, and a member that is only barred keeps running.
       const bool was_trying = is_unfinished && (is_trying(phase) || (member.end && member.end->was_trying));
       if ((was_trying && (!member.is_barred || member.has_said_farewell)) || was_interrupted)

@@ -84,9 +84,8 @@ bool is_of_earlier_run(const Facts& facts, const std::string& name, const Orderl
 bool lacks_result_of_trial(const Facts& facts, const Participant& member, const EndWitness& end,
                            Duration absent_for) {
   const Report& report = member.report;
-  const bool holds_turn = report.trial == facts.shown().trial() && report.phase != Phase::passed;
   const bool is_still_going_back = absent_for < kAbsentWait && !end.has_said_farewell();
-  if (member.is_barred && (!holds_turn || is_still_going_back)) return false;
+  if (member.is_barred && (report.trial != facts.shown().trial() || is_still_going_back)) return false;
   const bool is_staged = report.trial == facts.present.trial() && !facts.is_present_good();
   const bool is_late = report.trial == facts.good.trial() && report.is_late && report.phase != Phase::passed;
   return has_begun(report.phase) && (is_staged || is_late) && report.format >= kReportFormat && !report.has_ended &&

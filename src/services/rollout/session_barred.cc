@@ -22,7 +22,10 @@ void Session::on_refused_step(Time now, const StepRollout& step, const Facts& fa
   deadline_ = later(now, kStepMax);
   const Input in{now, step, facts, verdicts};
   if (!has_finished(facts.good.version)) watch_barred_trial(in);
-  if (says_it_has_gone_back(step) || step.is_stopping || may_have_gone_back_unsaid(in)) end_barred_trial();
+  if (!says_it_has_gone_back(step) && !step.is_stopping && !may_have_gone_back_unsaid(in)) return;
+  end_barred_trial();
+  // A sync that ends after it has passed keeps the version.
+  report_.has = step.is_stopping && decode<Report>(step.memory).has == report_.tried ? report_.tried : "";
 }
 
 void Session::watch_barred_trial(const Input& in) {
