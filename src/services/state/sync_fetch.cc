@@ -1,4 +1,6 @@
 // How a node that is new or far behind fetches all published values: on streams, piece by piece.
+#include <algorithm>
+
 #include "membership/broadcast/peer_picker.h"
 #include "services/service.h"
 #include "services/state/sync.h"
@@ -11,9 +13,9 @@ using state::is_newer;
 
 namespace {
 
-// If a transfer from a peer brought nothing that we could use, it is not asked again for this long.
+// After a transfer that brought only values that we cannot use, no other one begins for this long.
 constexpr Duration kFetchPause = std::chrono::seconds(30);
-// Pause before another peer is asked for the next piece.
+// Pause before another peer is asked for the next piece, and after a transfer that was not needed.
 constexpr Duration kRetryPause = std::chrono::seconds(1);
 
 }  // namespace
@@ -55,7 +57,12 @@ void StateSync::on_piece(Context& context, const wire::StateDeltas& piece, std::
     piece_ = context.after(pause);
     return;
   }
-  if (members == 0 && !catch_up_ && !copies_from_) fetch_after_ = context.after(kFetchPause);
+  if (members == 0 && !catch_up_ && !copies_from_) {
+    // Packets often overtake a transfer. That says nothing about the next large change.
+    const auto is_held = [&](const wire::StateDelta& delta) { return holds(context, delta); };
+    const bool was_overtaken = !piece.more && std::ranges::all_of(piece.deltas, is_held);
+    fetch_after_ = context.after(was_overtaken ? kRetryPause : kFetchPause);
+  }
   end_catch_up(context, CatchUp::Stage::ended);
 }
 

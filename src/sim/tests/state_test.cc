@@ -153,6 +153,21 @@ TEST_F(States, nothing_is_sent_until_somebody_says_something_and_little_when_all
   EXPECT_EQ(total(Count::state_fetches), 0u);
 }
 
+TEST_F(States, a_transfer_that_others_have_overtaken_does_not_hold_up_the_next_large_change) {
+  Network::Options network;
+  network.jitter = milliseconds(20);
+  build(5, network);
+  for (int round = 0; round < 60; ++round) {
+    for (Place place = 0; place < 5; ++place) {
+      for (int key = 0; key < 4; ++key)
+        write(place, std::to_string(key), std::to_string(round) + std::string(400, 'v'));
+    }
+    for (Place place = 0; place < 5; ++place) EXPECT_LT(until_all_know(place, seconds(60)), seconds(8)) << round;
+    write(0, "large", std::to_string(round) + std::string(5'000, 'v'));
+    EXPECT_LT(until_all_know(0, seconds(60)), seconds(8)) << round;
+  }
+}
+
 TEST_F(States, large_values_and_newcomers_go_over_streams) {
   SimulatedCluster& cluster = build(20);
   std::string services(100'000, 's');
