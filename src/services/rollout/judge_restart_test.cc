@@ -27,9 +27,10 @@ TEST_F(RolloutAfterRestart, a_node_that_has_left_during_the_rollout_says_so_and_
   EXPECT_NE(verdict().rollout.reason.find("rollout resume"), std::string::npos);
   set("bc", Presence::down);
   EXPECT_TRUE(verdict().rollout.reason.starts_with("this agent was away during the rollout"));
-  EXPECT_TRUE(verdict().rollout.reason.contains("(b, c); if this agent had left"));
+  const std::string advice = "; if this agent had left, and its cluster still runs, use `hearsay join`";
+  EXPECT_TRUE(verdict().rollout.reason.ends_with("(b, c)" + advice));
   set("adef", Presence::departed);
-  EXPECT_TRUE(verdict().rollout.reason.starts_with("no member that takes part is up"));
+  EXPECT_EQ(verdict().rollout.reason, "no member that takes part is up" + advice);
 }
 
 TEST_F(RolloutAfterRestart, an_agent_that_may_have_left_and_is_alone_advises_a_join) {
