@@ -29,6 +29,17 @@ class RolloutPermission : public tests::ComponentFixture {
     return made;
   }
   void bar(unsigned member) { admitter.give_role(keys.records, 2, member, {"kv:other/"}); }
+  // It reports this phase from its run 7, and then loses the permission.
+  void bar_m10_in_trial(Roster& roster, Phase phase) {
+    facts.present = {"new", "2"};
+    facts.good = {"old", "1"};
+    submit(alive("m10", 1, 10));
+    const Report report{
+        .prefix = "web/", .trial = facts.present.trial(), .phase = phase, .format = kReportFormat, .started = 7};
+    roster.on_report(with_keys(), facts, "m10", report);
+    bar(10);
+    roster.on_report(with_keys(), facts, "m10", std::nullopt);
+  }
 
   Admitter admitter;
   tests::OpensslAead aead;
@@ -62,17 +73,7 @@ TEST_F(RolloutPermission, a_barred_member_that_is_known_only_by_name_does_not_co
 
 TEST_F(RolloutPermission, the_farewell_of_a_barred_member_frees_its_turn_only_with_its_word_on_the_trial) {
   Roster roster(former);
-  facts.present = {"new", "2"};
-  facts.good = {"old", "1"};
-  submit(alive("m10", 1, 10));
-  const Report soaking{.prefix = "web/",
-                       .trial = facts.present.trial(),
-                       .phase = Phase::soaking,
-                       .format = kReportFormat,
-                       .started = 7};
-  roster.on_report(with_keys(), facts, "m10", soaking);
-  bar(10);
-  roster.on_report(with_keys(), facts, "m10", std::nullopt);
+  bar_m10_in_trial(roster, Phase::soaking);
   table::Claim farewell{table::ExcuseClaim{"m10", Incarnation{1}}, {}};
   farewell.evidence.source = Evidence::Source::restarts;
   table->apply(now(), farewell);
@@ -85,17 +86,7 @@ TEST_F(RolloutPermission, the_farewell_of_a_barred_member_frees_its_turn_only_wi
 
 TEST_F(RolloutPermission, a_barred_member_that_has_passed_must_confirm_its_rollback_too) {
   Roster roster(former);
-  facts.present = {"new", "2"};
-  facts.good = {"old", "1"};
-  submit(alive("m10", 1, 10));
-  const Report passed{.prefix = "web/",
-                      .trial = facts.present.trial(),
-                      .phase = Phase::passed,
-                      .format = kReportFormat,
-                      .started = 7};
-  roster.on_report(with_keys(), facts, "m10", passed);
-  bar(10);
-  roster.on_report(with_keys(), facts, "m10", std::nullopt);
+  bar_m10_in_trial(roster, Phase::passed);
   steady += kAbsentWait;
   roster.refresh(with_keys(), facts);
   EXPECT_TRUE(facts.member("m10").lacks_result);
