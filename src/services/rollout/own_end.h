@@ -1,7 +1,7 @@
-// The steps of a barred member are refused, and its reports are dropped. So the others cannot tell whether its sync
-// has gone back, or has died of the version. Its agent still sees that in the refused steps (session_barred.cc),
-// and is believed about this one thing (missed_ends.h and hand_over.h). This class keeps which runs have ended, and
-// when, and whether anything casts doubt on such an end.
+// The steps of a barred member are refused, so only its agent can tell whether its sync has gone back, or has died
+// of the version. It sees that in the refused steps (session_barred.cc), and is believed about this one thing
+// (barred_word.h, missed_ends.h and hand_over.h). This class keeps which runs have ended, and when, and whether
+// anything casts doubt on such an end.
 #pragma once
 
 #include <map>
