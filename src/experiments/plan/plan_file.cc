@@ -52,6 +52,8 @@ const std::vector<Key>& keys() {
       plan_row("cluster.slow_services", &ClusterPlan::slow_services, read_flag),
       plan_row("cluster.boot_scripts", &ClusterPlan::boot_scripts, read_flag),
       plan_row("cluster.one_deployer", &ClusterPlan::one_deployer, read_flag),
+      plan_row("cluster.rollout_soak", &ClusterPlan::rollout_soak, read_duration),
+      plan_row("cluster.rollout_max", &ClusterPlan::rollout_max, read_duration),
       plan_row("cluster.seed", &ClusterPlan::seed, read_count),
       plan_row("cluster.for", &ClusterPlan::duration, read_duration),
       plan_row("cluster.settle_max", &ClusterPlan::settle_max, read_duration),

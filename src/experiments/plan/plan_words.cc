@@ -44,6 +44,10 @@ std::string plan_words(const sim::ClusterPlan& plan) {
   if (plan.slow_services) words += " --set cluster.slow_services=true";
   if (plan.boot_scripts) words += " --set cluster.boot_scripts=true";
   if (plan.one_deployer) words += " --set cluster.one_deployer=true";
+  if (plan.rollout_soak != usual_plan.rollout_soak)
+    words += " --set cluster.rollout_soak=" + base::duration_text(plan.rollout_soak);
+  if (plan.rollout_max != usual_plan.rollout_max)
+    words += " --set cluster.rollout_max=" + base::duration_text(plan.rollout_max);
   if (plan.disk_delay != usual_plan.disk_delay)
     words += " --set cluster.disk_delay=" + base::duration_text(plan.disk_delay);
   for (const sim::Zone& zone : plan.zones)

@@ -46,6 +46,10 @@ void add_feature_errors(const ClusterPlan& plan, std::vector<ConfigFault>& error
   if (plan.without_sync > plan.nodes / 2)
     errors.push_back({"cluster.without_sync", "only every second node can be without a sync",
                       "use at most " + std::to_string(plan.nodes / 2)});
+  if (plan.rollout_soak < std::chrono::seconds(2) || plan.rollout_soak > std::chrono::hours(1))
+    errors.push_back({"cluster.rollout_soak", "it is not in 2s .. 1h", "choose for example 10s"});
+  if (plan.rollout_max < Duration{})
+    errors.push_back({"cluster.rollout_max", "it is negative", "choose for example 2m"});
   if (plan.limited_roles && !plan.identities)
     errors.push_back({"cluster.limited_roles", "only identities have roles", "switch identities on"});
   if (plan.one_deployer && !plan.limited_roles)
@@ -128,11 +132,24 @@ void add_link_errors(const ClusterPlan& plan, std::vector<ConfigFault>& errors) 
   }
 }
 
+// So that an autoscaler can end the machines that it has started. Visitors would take their numbers.
+std::size_t nodes_within_reach(const ClusterPlan& plan, const Fault& fault) {
+  using What = Fault::What;
+  std::size_t nodes = plan.nodes;
+  const bool may_hit_newcomer =
+      fault.what == What::stop || fault.what == What::leave || fault.what == What::rollout;
+  if (!may_hit_newcomer || has_fault(plan, What::churn)) return nodes;
+  for (const Fault& earlier : plan.faults) {
+    if (earlier.what == What::join_storm && earlier.at < fault.at) nodes += earlier.count;
+  }
+  return nodes;
+}
+
 void add_fault_errors(const ClusterPlan& plan, std::vector<ConfigFault>& errors) {
   for (std::size_t i = 0; i < plan.faults.size(); ++i) {
     const Fault& fault = plan.faults[i];
     const std::string key_of = "fault[" + std::to_string(i) + "].";
-    for (auto& [key, cause, cure] : validate_fault(fault, plan.nodes, plan.duration)) {
+    for (auto& [key, cause, cure] : validate_fault(fault, nodes_within_reach(plan, fault), plan.duration)) {
       errors.push_back({key_of + key, std::move(cause), std::move(cure)});
     }
     if (fault.what == Fault::What::health && fault.place >= plan.services && fault.place < plan.nodes) {

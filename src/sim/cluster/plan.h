@@ -53,6 +53,8 @@ struct ClusterPlan {
   bool slow_services = false;    // after a machine's start, its service may be unhealthy for longer than a soak
   bool boot_scripts = false;     // machines with files run `--once --last-good` before their sync
   bool one_deployer = false;     // with limited roles: only the first node may write versions and their records
+  Duration rollout_soak = std::chrono::seconds(3);
+  Duration rollout_max{};  // a good version must pass its stages within this time; zero: after the faults
 };
 bool has_data_dirs(const ClusterPlan& plan);
 bool has_fault(const ClusterPlan& plan, Fault::What what);

@@ -8,7 +8,6 @@ namespace hearsay::sim {
 namespace {
 
 constexpr Duration kHealthyAtFirst = std::chrono::seconds(1);  // with Flaw::turns_unhealthy
-constexpr Duration kCheckTimeout = 2 * kRolloutSoak;
 constexpr const char* kNoRoom = "no space left on device";
 
 }  // namespace
@@ -24,7 +23,8 @@ void RolledMachine::add_health(StepRollout& step) const {
   }
   const Duration broken_for = agents_.cluster().elapsed() - since_ - kHealthyAtFirst;
   if (flaw() == RolledVersion::Flaw::none || broken_for < Duration{}) return;
-  if (hangs_when_broken && flaw() == RolledVersion::Flaw::turns_unhealthy && broken_for < kCheckTimeout) {
+  const Duration check_timeout = 2 * agents_.plan().rollout_soak;
+  if (hangs_when_broken && flaw() == RolledVersion::Flaw::turns_unhealthy && broken_for < check_timeout) {
     step.health_pending = broken_for;
   } else {
     step.unhealthy = kBrokenService;

@@ -19,7 +19,7 @@ void RolloutPromises::note_soaked_machines() {
     if (machine.version.empty() || versions_.at(machine.version).flaw_at(place) != RolledVersion::Flaw::none)
       continue;
     // A machine's clock may run fast by a tenth.
-    if (agents_.cluster().elapsed() - machine.since < kRolloutSoak * 9 / 10) continue;
+    if (agents_.cluster().elapsed() - machine.since < agents_.plan().rollout_soak * 9 / 10) continue;
     History& history = histories_[machine.version];
     if (machine.turn == MachineLog::Turn::resumed) history.staged.proven.insert(place);
     for (Group* group : {&history.staged, &history.late}) {
@@ -170,6 +170,7 @@ void RolloutPromises::on_status(Place place, const Rollout& rollout) {
   }
   check_stage(place, rollout);
   check_halt(place, rollout);
+  check_pace(place, rollout);
   if (rollout.good == rollout.version) check_success(place, rollout);
 }
 
@@ -194,6 +195,15 @@ void RolloutPromises::check_halt(Place place, const Rollout& rollout) {
              !histories_[rollout.version].has_orders) {
     agents_.found(place, "only an operator or a new version ends a halt", version.value + " is " + rollout.line());
   }
+}
+
+// A real autoscaler never stops, so it is not enough that a rollout ends after the last replacement.
+void RolloutPromises::check_pace(Place place, const Rollout& rollout) {
+  const Duration limit = agents_.plan().rollout_max;
+  const History& history = histories_[rollout.version];
+  if (limit == Duration{} || history.is_done || !versions_.at(rollout.version).is_flawless()) return;
+  if (agents_.clock() > history.written_at + limit)
+    agents_.found(place, "a good version passes its stages while machines are replaced", rollout.line());
 }
 
 void RolloutPromises::check_success(Place place, const Rollout& rollout) {

@@ -13,7 +13,6 @@ namespace hearsay::sim {
 
 // One member, two more, and the rest.
 inline constexpr const char* kRolloutStages = "1,3";
-inline constexpr Duration kRolloutSoak = std::chrono::seconds(3);
 
 // What a machine could go back to: nothing, files from before its first sync, or a version that it has applied.
 enum class FilesBefore : std::uint8_t { none, own, version };
@@ -44,6 +43,7 @@ class RolloutPromises {
   RolloutPromises(Agents& agents, const std::map<std::string, RolledVersion>& versions)
       : agents_(agents), versions_(versions) {}
 
+  void on_written(const std::string& version) { histories_[version].written_at = agents_.clock(); }
   // The machine runs this version from now on; empty: none.
   void on_runs(Place place, const std::string& version, FilesBefore before);
   // The machine has this version from now on, but its files have stayed the same, because it lacks the tag.
@@ -71,6 +71,7 @@ class RolloutPromises {
     Group staged{};
     Group late{};
     std::set<Place> ran{};
+    Duration written_at{};
     bool is_done = false;
     bool has_orders = false;
     bool is_first = false;      // of a cluster, so it has a single stage
@@ -94,6 +95,7 @@ class RolloutPromises {
   void check_turn(Place place, const std::string& version);
   void check_stage(Place place, const Rollout& rollout);
   void check_halt(Place place, const Rollout& rollout);
+  void check_pace(Place place, const Rollout& rollout);
   void check_success(Place place, const Rollout& rollout);
 
   Agents& agents_;

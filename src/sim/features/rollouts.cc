@@ -21,6 +21,7 @@ using services::rollout::kLocalVersion;
 constexpr Duration kStepPause = std::chrono::milliseconds(500);
 // The manual allows a soak and 15 s, and a machine's clock may run fast by a tenth.
 constexpr Duration kBootMax = std::chrono::seconds(15);
+constexpr Duration kSetUpMax = std::chrono::seconds(3);
 constexpr unsigned kOperatorPauseSeconds = 10;
 
 std::string id_of_value(const std::string& value) { return services::rollout::version_of({{"conf", value}}); }
@@ -54,7 +55,7 @@ class StagedVersions final : public Feature {
     if (agents_.plan().boot_scripts) machine.run_boot_script();
     machine.sync.emplace(machine, StepRollout{.prefix = kRolledPrefix,
                                               .stages = kRolloutStages,
-                                              .soak = kRolloutSoak,
+                                              .soak = agents_.plan().rollout_soak,
                                               .memory = machine.directory.memory});
     promises_.on_started(place);
     step(place);
@@ -112,6 +113,7 @@ class StagedVersions final : public Feature {
     if (version.base != nullptr) version.value += " for tagged";
     version.value += " " + std::to_string(versions_.size() - 1);
     agents_.say(fault.place, "rolls out: " + version.value);
+    promises_.on_written(id_of_value(version.value));
     write(fault.place, std::move(version));
     return true;
   }
@@ -218,7 +220,7 @@ class StagedVersions final : public Feature {
     const Node& node = agents_.node(place);
     if (agents_.config(place).contact.seeds.empty() && node.members().size() == 1) return agents_.plan().nodes == 1;
     // Most teams write the first version before they start the syncs.
-    return agents_.plan().seed % 4 == 0 || agents_.clock() >= kRolloutSoak ||
+    return agents_.plan().seed % 4 == 0 || agents_.clock() >= kSetUpMax ||
            !node.read(ListKv{kRolledPrefix}).empty();
   }
 

@@ -178,7 +178,8 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
       {1196152, "the simulator took a join that was under way for one with a member that had started meanwhile"},
       {2040834, "the service of a barred member was broken, and the next member got the version all the same"},
   };
-  for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
+  for (const auto& [seed, why] : kFound)
+    expect_to_hold(with_slow_services(with_early_verdicts(with_final_shutdowns(returning_fleet_plan(seed)))), why);
 }
 
 }  // namespace

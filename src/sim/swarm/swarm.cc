@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/swarm/drawing.h"
+#include "sim/swarm/replaced_fleet.h"
 #include "sim/swarm/rollout_plans.h"
 
 namespace hearsay::sim {
@@ -281,7 +282,11 @@ void add_burst(base::Rng rng, ClusterPlan& plan, Duration chaos) {
   }
 }
 
-void choose_agents_and_network(base::Rng& rng, ClusterPlan& plan) {
+// Chooses the agents and their network, but no faults.
+ClusterPlan plan_of_agents(std::uint64_t seed, base::Rng& rng) {
+  ClusterPlan plan;
+  plan.seed = seed;
+  plan.data_dirs = true;
   plan.nodes = 3 + rng.bounded(5);
   plan.config = Config::of(rng.chance(0.25) ? Profile::local : Profile::lan);
   if (rng.chance(0.2)) choose_heartbeat(rng.fork("heartbeat"), plan.config);
@@ -293,6 +298,7 @@ void choose_agents_and_network(base::Rng& rng, ClusterPlan& plan) {
   if (rng.chance(0.5)) plan.network.jitter = any_of(rng, Duration{}, plan.config.swim.probe_timeout / 8);
   if (rng.chance(0.3)) roughen(plan.network, rng, plan.config);
   if (rng.chance(0.1)) plan.taped = rng.bounded(plan.nodes);
+  return plan;
 }
 
 // Clocks, slow processors and flapping links meet the features, too.
@@ -309,10 +315,7 @@ void maybe_add_rare_fault(base::Rng rng, ClusterPlan& plan, Duration longest) {
 // choices of each seed as they are.
 ClusterPlan all_swarm_plan(std::uint64_t seed) {
   base::Rng rng = base::Rng(seed).fork("all");
-  ClusterPlan plan;
-  plan.seed = seed;
-  plan.data_dirs = true;
-  choose_agents_and_network(rng, plan);
+  ClusterPlan plan = plan_of_agents(seed, rng);
   if (seed % 30 == 1) return with_restarting_rack(rng, plan);
   if (seed % 60 == 32) return with_rack_restarting_in_turn(rng, plan);
   if (seed % 60 >= 8 && seed % 60 <= 10) return with_autoscaled_fleet(rng, plan);
@@ -341,15 +344,22 @@ ClusterPlan all_swarm_plan(std::uint64_t seed) {
 
 ClusterPlan returning_fleet_plan(std::uint64_t seed) {
   base::Rng rng = base::Rng(seed).fork("fleet");
-  ClusterPlan plan;
-  plan.seed = seed;
-  plan.data_dirs = true;
-  choose_agents_and_network(rng, plan);
-  return with_autoscaled_fleet(rng, plan);
+  ClusterPlan plan = plan_of_agents(seed, rng);
+  return with_autoscaled_fleet(rng, std::move(plan));
+}
+
+ClusterPlan replaced_fleet_plan(std::uint64_t seed) {
+  base::Rng rng = base::Rng(seed).fork("replaced fleet");
+  ClusterPlan plan = plan_of_agents(seed, rng);
+  return with_steady_replacement(rng, std::move(plan));
 }
 
 ClusterPlan rollout_swarm_plan(std::uint64_t seed) {
-  return with_slow_services(with_early_verdicts(with_final_shutdowns(returning_fleet_plan(seed))));
+  const bool is_replaced = base::Rng(seed).fork("kind of fleet").chance(0.1);
+  const ClusterPlan plan =
+      is_replaced ? replaced_fleet_plan(seed) : with_final_shutdowns(returning_fleet_plan(seed));
+  // A machine that boots for longer than a soak would need a longer life.
+  return is_replaced ? with_early_verdicts(plan) : with_slow_services(with_early_verdicts(plan));
 }
 
 ClusterPlan swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, false); }

@@ -22,6 +22,8 @@ ClusterPlan all_swarm_plan(std::uint64_t seed);
 ClusterPlan rollout_swarm_plan(std::uint64_t seed);
 // The same, but every machine that shuts down returns, and has the usual time for that.
 ClusterPlan returning_fleet_plan(std::uint64_t seed);
+// The same, but one machine after another is replaced, all the time.
+ClusterPlan replaced_fleet_plan(std::uint64_t seed);
 
 // The longest time that this cluster may need after the last fault until all nodes agree.
 Duration quiet_time(const Config& config, std::size_t nodes);
