@@ -24,10 +24,12 @@ bool may_have_passed(const JudgedRun& judged, const Participant& member) {
 std::uint32_t stage_of(const JudgedRun& judged, const std::string& name) {
   if (!judged.run.plan) return judged.queue.stage();
   if (judged.facts.member(name).report.is_new) return 1;
-  std::size_t place = 0;
+  const std::set<std::string>& passed_earlier = judged.queue.passed_earlier;
+  std::size_t place = passed_earlier.size() - passed_earlier.count(name);
   for (const std::string& planned : judged.run.plan->order) {
     if (planned == name) return judged.queue.stage_at(place);
-    if (!judged.is_skipped(planned) && may_have_passed(judged, judged.facts.member(planned))) ++place;
+    if (judged.is_skipped(planned) || passed_earlier.contains(planned)) continue;
+    if (may_have_passed(judged, judged.facts.member(planned))) ++place;
   }
   return judged.queue.stage();
 }
@@ -112,7 +114,10 @@ std::optional<End> find_lost_member(const JudgedRun& judged) {
 std::optional<End> find_repeated_shutdown(const JudgedRun& judged) {
   const std::size_t count = judged.run.plan.value().interrupted.size();
   if (count == 0 || count <= shutdowns_allowed(judged.facts, judged.queue)) return std::nullopt;
-  return halt_by(judged, "", std::to_string(count) + " members have shut down while they tried the version");
+  return halt_by(judged, "",
+                 std::to_string(count) +
+                     " members have shut down while they tried the version; unless it is the cause, machines end "
+                     "before a soak is over");
 }
 
 bool awaits_calm(const JudgedRun& judged) {
@@ -133,7 +138,7 @@ std::optional<End> find_unhealthy_majority(const JudgedRun& judged, const Plan& 
   std::ranges::copy_if(revised.ended_unhealthy, std::back_inserter(names), [&](const std::string& name) {
     return judged.facts.member(name).phase_in(judged.trial) != Phase::passed;
   });
-  const std::size_t passed = judged.queue.passed + revised.ended_after_passing;
+  const std::size_t passed = judged.queue.ever_passed();
   if (names.size() <= passed) return std::nullopt;
   constexpr std::size_t kNamedMax = 5;
   const std::string who = names.size() > kNamedMax ? base::listed(names, kNamedMax) : base::in_words(names);

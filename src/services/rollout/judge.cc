@@ -137,13 +137,29 @@ class Judge {
   void follow_plan() {
     const Plan revised = revise_plan(facts_, queue_);
     if (revised != run_.plan) verdict_.due = Due::plan;
-    const auto is_up = [this](const std::string& name) { return facts_.member(name).is_up(); };
-    const bool have_all_passed = queue_.passed == queue_.order.size() && std::ranges::all_of(queue_.order, is_up);
-    if (!have_all_passed || queue_.passed < queue_.needed()) return give_turns();
+    if (!have_enough_passed(revised)) return give_turns();
     if (const auto failure = find_unhealthy_majority(judged_, revised)) return halt(*failure);
     out_.stage = out_.stages;
     verdict_.due = Due::good;
     say(State::running, "all have passed, and the result is being recorded");
+  }
+
+  // A member that has ended after it had passed is not waited for, because in a large fleet there always is one.
+  bool have_enough_passed(const Plan& revised) const {
+    const auto has_ended_after_passing = [&](const std::string& name) {
+      return revised.passed_earlier.contains(name) &&
+             (revised.gone.contains(name) || revised.absent.contains(name));
+    };
+    std::size_t running = 0;
+    for (const std::string& name : queue_.order) {
+      const Participant& member = facts_.member(name);
+      if (member.is_up() && member.phase_in(trial_) == Phase::passed) {
+        ++running;
+      } else if (!has_ended_after_passing(name)) {
+        return false;
+      }
+    }
+    return queue_.is_half(running, queue_.has_share ? queue_.ever_passed() - running : 0);
   }
 
   void give_turns() {
@@ -197,8 +213,8 @@ class Judge {
   // it down; of so many announcements, others hear some in any case. But a stage may be the last one only because
   // members are absent, and another edition of the plan may give them its places.
   bool needs_witness() const {
-    const std::size_t stage_size = queue_.open() - queue_.ends[queue_.stage() - 2];
-    if (queue_.stage() < queue_.ends.size() || stage_size <= kAnnouncementsMax) return true;
+    const std::size_t stage_size = queue_.ends[queue_.stage() - 1] - queue_.ends[queue_.stage() - 2];
+    if (!queue_.is_in_last_stage() || stage_size <= kAnnouncementsMax) return true;
     const Plan& plan = run_.plan.value();
     return queue_.stage() < stage_ends(plan.stages, plan.order.size() + plan.absent.size()).size();
   }

@@ -99,7 +99,8 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
 // Members may have come or gone since a halt, but their rows must still tell how far the version had got.
 std::uint32_t stage_shown(const Run& run, const Queue& queue, std::size_t place) {
   const std::string& name = queue.order[place];
-  const std::uint32_t stage = queue.stage_at(place);
+  const bool follows_ended_members = queue.passed > 0 && place >= queue.passed;
+  const std::uint32_t stage = queue.stage_at(place + (follows_ended_members ? queue.passed_earlier.size() : 0));
   if (!run.halt || run.halt->stage == 0) return stage;
   if (run.halt->member == name) return run.halt->stage;
   return was_replaced_before_halt(run, name) && stage > run.halt->stage ? 0 : stage;

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <set>
 #include <span>
-#include <tuple>
+
+#include "services/rollout/turn_order.h"
 
 namespace hearsay::services::rollout {
 namespace {
@@ -36,14 +37,8 @@ void update_bystanders(Plan& plan, const Facts& facts) {
 
 // Members that have passed count even if they have ended since, and the rollout has returned to an earlier stage.
 std::size_t largest_stage_reached(const Facts& facts, const Queue& queue) {
-  const std::string trial = facts.present.trial();
-  const auto has_ever_passed = [&](const auto& entry) {
-    const Report& report = entry.second.report;
-    return report.trial == trial && report.passed == facts.present.version;
-  };
-  const auto ever_passed = static_cast<std::size_t>(std::ranges::count_if(facts.members, has_ever_passed));
   std::size_t largest = std::max<std::size_t>(facts.present.plan.value().largest_stage, 1);
-  for (std::size_t stage = 0; stage < queue.stage_at(std::max(ever_passed, queue.passed)); ++stage)
+  for (std::size_t stage = 0; stage < queue.stage_at(queue.ever_passed()); ++stage)
     largest = std::max(largest, queue.ends[stage] - (stage == 0 ? 0 : queue.ends[stage - 1]));
   return largest;
 }
@@ -54,26 +49,11 @@ class Revision {
 
   Plan make() {
     remember_stage_before_restarts();
-    std::set<std::string> dropped;
-    std::size_t invited = plan_.invited;
-    std::size_t invited_dropped = 0;
-    for (std::size_t place = 0; place < queue_.order.size(); ++place) {
-      if (!maybe_drop(place)) continue;
-      dropped.insert(queue_.order[place]);
-      // With fewer that have passed, the rollout may return to an earlier stage.
-      const Participant& member = facts_.member(queue_.order[place]);
-      if (member.report.passed == plan_.version || place < queue_.passed ||
-          has_departed_unseen(queue_.order[place]))
-        invited = std::max(invited, queue_.ends[queue_.stage_at(std::max(queue_.passed, place + 1)) - 1]);
-      if (place < invited) ++invited_dropped;
-    }
-    plan_.invited = static_cast<std::uint32_t>(invited - invited_dropped);
-    if (!dropped.empty()) plan_.largest_stage = static_cast<std::uint32_t>(largest_stage_reached(facts_, queue_));
-    std::erase_if(plan_.order, [&](const std::string& name) { return dropped.contains(name); });
-    for (const std::string& name : dropped) plan_.started.erase(name);
+    drop_members();
     note_unhealthy_skipped_members();
     note_restarts();
     add_outsiders();
+    maybe_order_by_life_left();
     stop_counting_the_departed();
     forget_outdated_ends();
     // Only when it matters or costs no further write, because a rollout is blocked while nobody can revise its
@@ -84,21 +64,67 @@ class Revision {
   }
 
  private:
-  // A member that has passed waits for another turn after a restart, so the rollout returns to an earlier stage. It
-  // has also forgotten who had begun the later one, and those may have died of the version.
+  // How many at the head of the queue may have had a turn, if this many members have ever passed. Those that have
+  // passed and restarted stand among them again.
+  std::size_t places_once_open(std::size_t ever_passed) const {
+    const std::uint32_t stage = queue_.stage_at(ever_passed);
+    return stage == queue_.ends.size() ? queue_.order.size() : queue_.ends[stage - 1] - passed_without_place_;
+  }
+
+  // A member that has passed waits for another turn after a restart, so the rollout may return to the first stage.
+  // It has also forgotten who had begun the later one, and those may have died of the version.
   void remember_stage_before_restarts() {
-    const auto has_ever_passed = [this](const std::string& name) {
-      const Participant& member = facts_.member(name);
-      return member.phase_in(trial_) == Phase::passed ||
-             (member.report.trial == trial_ && member.report.passed == plan_.version);
-    };
-    const auto ever_passed = static_cast<std::size_t>(std::ranges::count_if(queue_.order, has_ever_passed));
-    if (ever_passed == queue_.passed) return;
-    const std::size_t once_open = queue_.ends[queue_.stage_at(ever_passed) - 1];
+    if (queue_.passed_earlier.size() == passed_without_place_) return;
+    const std::size_t once_open = places_once_open(queue_.ever_passed());
     const auto is_up = [this](const std::string& name) { return facts_.member(name).is_up(); };
     // Only when it matters, because each revision is a write.
     if (!std::ranges::all_of(std::span(queue_.order).first(once_open), is_up))
       plan_.invited = std::max(plan_.invited, static_cast<std::uint32_t>(once_open));
+  }
+
+  void drop_members() {
+    std::set<std::string> dropped;
+    std::size_t invited = plan_.invited;
+    std::size_t invited_dropped = 0;
+    for (std::size_t place = 0; place < queue_.order.size(); ++place) {
+      if (!maybe_drop(place)) continue;
+      const std::string& name = queue_.order[place];
+      dropped.insert(name);
+      const Participant& member = facts_.member(name);
+      if (has_ever_passed(member, facts_.present)) plan_.passed_earlier.insert(name);
+      // Without those that have passed, the rollout may return to the first stage.
+      if (member.report.passed == plan_.version || place < queue_.passed || has_departed_unseen(name))
+        invited =
+            std::max(invited, places_once_open(std::max(queue_.ever_passed(), passed_without_place_ + place + 1)));
+      if (place < invited) ++invited_dropped;
+    }
+    plan_.invited = static_cast<std::uint32_t>(invited - invited_dropped);
+    if (!dropped.empty()) plan_.largest_stage = static_cast<std::uint32_t>(largest_stage_reached(facts_, queue_));
+    std::erase_if(plan_.order, [&](const std::string& name) { return dropped.contains(name); });
+    for (const std::string& name : dropped) plan_.started.erase(name);
+  }
+
+  // Once a machine has ended and another has come, the fleet may be being replaced. The usual order would then give
+  // each turn to the machine that has waited longest, which an autoscaler ends next.
+  // Only a revision that changes the members does this, because no other one knows their zones.
+  void maybe_order_by_life_left() {
+    const Plan& before = facts_.present.plan.value();
+    const auto is_new_machine = [this](const std::string& name) {
+      const Participant& member = facts_.member(name);
+      return member.is_younger_than_version && !member.report.is_resumed();
+    };
+    if (plan_.last_ended_start == 0 || plan_.order == before.order) return;
+    if (std::ranges::none_of(plan_.order, is_new_machine)) return;
+    // Those that may have begun keep their places, so that their silence is never taken for an absence.
+    const std::size_t had_turn = std::max(
+        {queue_.open(), queue_.begun, places_once_open(queue_.ever_passed()), std::size_t{before.invited}});
+    std::set<std::string> fixed = facts_.present.orders.skipped;
+    fixed.insert_range(std::span(queue_.order).first(std::min(had_turn, queue_.order.size())));
+    const auto movable = std::ranges::stable_partition(plan_.order, [&](const std::string& name) {
+      return fixed.contains(name) || has_begun(facts_.member(name).phase_in(trial_));
+    });
+    std::ranges::move(in_order_of_life_left({movable.begin(), movable.end()}, facts_, plan_.last_ended_start),
+                      movable.begin());
   }
 
   // Without its report, this node cannot tell whether the member had begun, so it gives it the time to go back.
@@ -121,7 +147,7 @@ class Revision {
       const bool was_trying = is_unfinished && (is_trying(phase) || (member.end && member.end->was_trying));
       if ((was_trying && (!member.is_barred || member.has_said_farewell)) || was_interrupted)
         note_interruption(name);
-      if (member.report.passed == plan_.version) ++plan_.ended_after_passing;
+      if (!member.is_barred) plan_.last_ended_start = member.report.first_start();
       plan_.gone.insert(name);
       return true;
     }
@@ -136,12 +162,13 @@ class Revision {
         member.presence == Presence::stopped || (member.is_silent() && cannot_have_begun(member, place));
     if (is_absent) plan_.absent.insert(name);
     if (is_absent && was_interrupted) note_interruption(name);
+    if (member.presence == Presence::stopped) plan_.last_ended_start = member.report.first_start();
     return is_absent;
   }
 
   // In the last stage, no further member gets the version in its place, and a scale-in may hit all at once.
   void note_interruption(const std::string& name) {
-    const bool is_last_stage = queue_.passed > 0 && queue_.stage() == queue_.ends.size();
+    const bool is_last_stage = queue_.passed > 0 && queue_.is_in_last_stage();
     const Report& report = facts_.member(name).report;
     if (report.passed == plan_.version) return;
     (is_last_stage ? plan_.interrupted_last : plan_.interrupted).insert(name);
@@ -221,9 +248,14 @@ class Revision {
     }
   }
 
+  // For a success, if all of its members pass.
+  bool would_queue_suffice() const {
+    return queue_.is_half(queue_.order.size(), queue_.has_share ? passed_without_place_ : 0);
+  }
+
   void add_outsiders() {
     // If they could always join the last stage, steady growth would never let it end.
-    const bool has_room = queue_.stage() < queue_.ends.size() || queue_.order.size() < queue_.needed();
+    const bool has_room = !queue_.is_in_last_stage() || !would_queue_suffice();
     const std::set<std::string> placed(plan_.order.begin(), plan_.order.end());
     for (const std::string& name : queue_.counted) {
       if (placed.contains(name)) continue;
@@ -279,6 +311,10 @@ class Revision {
   const bool knows_the_stage_ =
       std::all_of(queue_.order.begin(), queue_.order.begin() + static_cast<std::ptrdiff_t>(queue_.open()),
                   [this](const std::string& name) { return facts_.member(name).is_known(); });
+  const std::size_t passed_without_place_ =
+      queue_.passed_earlier.size() -
+      static_cast<std::size_t>(std::ranges::count_if(
+          queue_.order, [this](const std::string& name) { return queue_.passed_earlier.contains(name); }));
   Plan plan_ = facts_.present.plan.value();
   const bool would_witness_know_ = would_witness_know();
 };
@@ -287,24 +323,17 @@ class Revision {
 
 Plan make_plan(const Facts& facts) {
   Plan plan{facts.present.version, common_stages(facts)};
-  std::map<std::string, std::set<std::pair<std::string, std::string>>> zones;  // hashes with their names
+  std::vector<std::string> placed;
   for (const auto& [name, member] : facts.members) {
     if (!is_counted(member, facts.version_age)) continue;
     // One that went down later keeps its place, so that both sides of a partition come to the same plan.
     if (member.may_be_up() || member.absent_for < facts.version_age) {
-      zones[member.zone].emplace(id_of({facts.prefix, name}), name);
+      placed.push_back(name);
     } else {
       plan.absent.insert(name);
     }
   }
-  // Sorting by the share of its zone that comes before a member interleaves the zones.
-  constexpr std::size_t kMillionths = 1'000'000;
-  std::set<std::tuple<std::size_t, std::string, std::string>> places;
-  for (const auto& [zone, members] : zones) {
-    std::size_t before = 0;
-    for (const auto& [hash, name] : members) places.emplace(before++ * kMillionths / members.size(), hash, name);
-  }
-  for (const auto& [share_before, hash, name] : places) append_member(plan, name, facts.member(name));
+  for (const std::string& name : in_usual_order(placed, facts)) append_member(plan, name, facts.member(name));
   keep_order(plan, facts.present.other_order);
   plan.absent.insert(facts.former.begin(), facts.former.end());
   for (const std::string& name : plan.order) plan.absent.erase(name);

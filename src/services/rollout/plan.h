@@ -11,8 +11,7 @@ namespace hearsay::services::rollout {
 // without its agent has gone back.
 inline constexpr Duration kAbsentWait = std::chrono::seconds(12);
 
-// The members that were up when the version came. Each zone has its first one before any has its second, and after
-// that its share.
+// The members that were up when the version came, in their usual order (turn_order.h).
 Plan make_plan(const Facts& facts);
 // The plan as it should be now. REQUIRES: there is one, and `queue` is its planned_queue().
 Plan revise_plan(const Facts& facts, const Queue& queue);

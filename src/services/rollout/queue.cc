@@ -124,6 +124,27 @@ void find_steady_members(Queue& queue, const Facts& facts) {
   if (queue.were_all_away) queue.missed_bystanders = missed_bystanders(facts);
 }
 
+std::set<std::string> members_passed_earlier(const Queue& queue, const Facts& facts) {
+  const Run& run = facts.present;
+  const std::string trial = run.trial();
+  std::set<std::string> names = run.plan.value().passed_earlier;
+  for (const std::string& name : queue.order) {
+    const Participant& member = facts.member(name);
+    if (member.phase_in(trial) == Phase::passed) {
+      names.erase(name);
+    } else if (has_ever_passed(member, run)) {
+      names.insert(name);
+    }
+  }
+  return names;
+}
+
+// How many of Queue::passed it took to open the present stage. REQUIRES: that is not the first.
+std::size_t passes_before_stage(const Queue& queue) {
+  const std::size_t before = queue.ends[queue.stage() - 2];
+  return before - std::min(queue.passed_earlier.size(), before - 1);
+}
+
 // Sorts the queue, and fills in its numbers.
 void arrange(Queue& queue, const Facts& facts, const Run& run, const std::string& stages) {
   const std::string trial = run.trial();
@@ -148,7 +169,7 @@ void arrange(Queue& queue, const Facts& facts, const Run& run, const std::string
   }
   queue.passed = passed_ago.size();
   std::ranges::sort(passed_ago, std::greater());
-  queue.stage_age = queue.stage() == 1 ? facts.version_age : passed_ago[queue.ends[queue.stage() - 2] - 1];
+  queue.stage_age = queue.stage() == 1 ? facts.version_age : passed_ago[passes_before_stage(queue) - 1];
   queue.reachable = count_up(queue.counted, facts);
   queue.has_share = have_share(queue.counted, facts) && (queue.steady.empty() || have_share(queue.steady, facts)) &&
                     queue.missed_bystanders.empty();
@@ -169,6 +190,11 @@ bool have_share(const std::vector<std::string>& names, const Facts& facts) {
 std::uint32_t Queue::stage_at(std::size_t place) const {
   const auto earlier = static_cast<std::size_t>(std::ranges::upper_bound(ends, place) - ends.begin());
   return static_cast<std::uint32_t>(std::min(earlier + 1, ends.size()));
+}
+
+bool has_ever_passed(const Participant& member, const Run& run) {
+  const Report& report = member.report;
+  return (report.phase == Phase::passed || report.passed == run.version) && report.trial == run.trial();
 }
 
 bool is_counted(const Participant& member, Duration version_age) {
@@ -224,6 +250,7 @@ Queue planned_queue(const Facts& facts) {
   }
   count_former_participants(queue, facts, run);
   find_steady_members(queue, facts);
+  queue.passed_earlier = members_passed_earlier(queue, facts);
   arrange(queue, facts, run, plan.stages);
   return queue;
 }

@@ -2,6 +2,7 @@
 // they may begin. So a member that drops out leaves no hole in a stage: the next one moves up.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,9 @@ struct Queue {
   std::vector<std::string> order{};  // those that have come furthest are first
   std::vector<std::size_t> ends{};   // of the stages
   std::size_t passed = 0;
+  // These have passed too, but have ended or restarted since. They still count towards the stages, or a rollout
+  // would never end if machines are replaced before it is over.
+  std::set<std::string> passed_earlier{};
   std::size_t begun = 0;  // with those that have passed
   Duration stage_age{};   // since the last member of the stage before has passed
 
@@ -35,11 +39,20 @@ struct Queue {
 
   // From 1.
   std::uint32_t stage_at(std::size_t place) const;
-  std::uint32_t stage() const { return stage_at(passed); }
+  std::size_t ever_passed() const { return passed + passed_earlier.size(); }
+  // A later stage needs a member that still runs the version, because that one confirms its turns.
+  std::uint32_t stage() const { return passed == 0 ? 1 : stage_at(ever_passed()); }
+  bool is_in_last_stage() const { return stage() == ends.size(); }
   // How many members may have begun.
-  std::size_t open() const { return ends[stage() - 1]; }
+  std::size_t open() const {
+    return ends[stage() - 1] - (passed == 0 || is_in_last_stage() ? 0 : passed_earlier.size());
+  }
   // The share: half of the members.
   std::size_t needed() const { return counted.empty() ? 1 : (counted.size() + 1) / 2; }
+  // Whether these are half of the members, if `ended` further ones that have passed are added to both.
+  bool is_half(std::size_t members, std::size_t ended) const {
+    return members > 0 && 2 * members + ended >= counted.size();
+  }
 };
 
 // The queue for the present version. REQUIRES: it has a plan.
@@ -51,6 +64,8 @@ std::size_t count_up(const std::vector<std::string>& names, const Facts& facts);
 // See Queue::has_share.
 bool have_share(const std::vector<std::string>& names, const Facts& facts);
 
+// Whether it has passed in the present trial, even if its sync has ended or restarted since.
+bool has_ever_passed(const Participant& member, const Run& run);
 // Whether this member must pass with the last good version before it may call that its fallback.
 bool is_behind(const Report& report, const Facts& facts);
 // Whether this member needs no turn for the last good version, but cannot get it, or its commands fail with it.

@@ -183,10 +183,12 @@ struct Plan {
   // The size of the largest stage that had begun when members were dropped. A new machine never gets the reports of
   // those that had passed.
   std::uint32_t largest_stage = 0;
-  // These ended in their trial while Report::has_turned_unhealthy was set, and so many others after they had
-  // passed.
+  // These ended in their trial while Report::has_turned_unhealthy was set.
   std::set<std::string> ended_unhealthy{};
-  std::uint32_t ended_after_passing = 0;
+  // These had passed when they lost their place. See Queue::passed_earlier.
+  std::set<std::string> passed_earlier{};
+  // Report::first_start() of the last member that has ended with the version (turn_order.h). 0: none has.
+  std::uint64_t last_ended_start = 0;
   bool operator==(const Plan&) const = default;
   void each(auto field) {
     field("version", version);
@@ -207,7 +209,8 @@ struct Plan {
     field("interrupted_last", interrupted_last);
     field("largest_stage", largest_stage);
     field("ended_unhealthy", ended_unhealthy);
-    field("ended_after_passing", ended_after_passing);
+    field("passed_earlier", passed_earlier);
+    field("last_ended_start", last_ended_start);
   }
 };
 
