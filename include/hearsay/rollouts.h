@@ -41,6 +41,8 @@ inline constexpr std::size_t kRolloutsMax = 256;
 // For the keys under one prefix.
 inline constexpr std::size_t kRolloutKeysMax = 20'000;
 inline constexpr std::size_t kRolloutBytesMax = std::size_t{16} << 20;
+// For one member (StepRollout::groups).
+inline constexpr std::size_t kRolloutGroupsMax = 64;
 
 // The present version of a prefix, as this node sees it.
 struct Rollout {
@@ -142,7 +144,7 @@ struct StepRollout {
   bool is_stuck = false;                        // `not_ready` needs an operator
   // How long ago the check began that `unhealthy` rests on. One from before the task's end does not count.
   Duration health_age{};
-  // The version (RolloutTask::next) that `not_ready` and `is_excluded` are about. None: the present one.
+  // The version (RolloutTask::next) that `not_ready`, `is_excluded` and `groups` are about. None: the present one.
   std::optional<std::string> prepared{};
   bool is_excluded = false;     // the changes of that version are only for other members
   bool is_unchanged = false;    // the last task had nothing to change
@@ -160,6 +162,10 @@ struct StepRollout {
   // Differs with each start of the program. Without it, a restart shows only if `done` becomes empty, so a crash
   // during the first task of a process is missed.
   std::string process{};
+  // If the version in `prepared` has changes that only some members get: a name for each such group that this
+  // member is in, up to kRolloutGroupsMax. Each group has a first stage of its own, because other members prove
+  // nothing about its changes.
+  std::vector<std::string> groups{};
 };
 std::optional<Error> fault_of(const StepRollout& step);
 

@@ -154,3 +154,26 @@ def test_a_rollback_without_members_never_returns_to_the_halted_file(fleet, tmp_
     assert "blocked" in run(operator, "rollout resume web")
     assert "do not repeat the command" in run(operator, "file rollback web/conf --wait applied --timeout 3s", 1)
     assert "that has passed its rollout" in run(operator, "file rollback web/conf", 1)
+
+
+def test_members_with_a_tag_have_a_first_stage_of_their_own(fleet, tmp_path):
+    agents = [fleet.add() for _ in range(4)]
+    (tmp_path / "conf").write_text("1")
+    run(agents[0], f"file put {tmp_path}/conf --as web/conf --wait 4")
+    fails_early = f"test -e {tmp_path}/broken && grep -q 2 $HEARSAY_DIR/conf"
+    then = f"cat $HEARSAY_DIR/db >> $HEARSAY_DIR/../seen; ! ({fails_early}) && ! grep -q bad $HEARSAY_DIR/db"
+    for one in agents:
+        fleet.sync(one, kind="file", then=then, stages="1")
+    fleet.settle()
+    # The halt keeps this change for the next version, and shows who is first.
+    (tmp_path / "broken").touch()
+    (tmp_path / "conf").write_text("2")
+    run(agents[0], f"file put {tmp_path}/conf --as web/conf --wait applied", 1)
+    (tmp_path / "broken").unlink()
+    databases = [one for one in agents if one.name != rollout(agents[0])["members"][0]["name"]]
+    for one in databases:
+        one.put_tags({"role": "db"})
+    (tmp_path / "db").write_text("bad")
+    said = run(agents[0], f"file put {tmp_path}/db --as web/db --tag role=db --wait applied", 1)
+    assert "halted in stage 2 of 2" in said
+    assert sorted(seen(one) for one in databases) == ["", "", "bad"]

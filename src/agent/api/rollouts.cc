@@ -104,7 +104,8 @@ void step_rollout(Cluster& cluster, const api::RolloutStep& given, const ReplyWi
                    .is_heartbeat = given.heartbeat,
                    .has_gone_back = given.gone_back,
                    .health_pending = std::chrono::milliseconds(given.health_pending_ms),
-                   .process = given.process};
+                   .process = given.process,
+                   .groups = given.groups};
   if (given.task_max_ms != 0) step.task_max = std::chrono::milliseconds(given.task_max_ms);
   cluster.ask(std::move(step), reply.with([given](const RolloutTask& task) {
     return api::RolloutTask{task.id,          task.version,  task.is_trial,

@@ -77,14 +77,15 @@ HEARSAY_STRUCT(RolloutStep, "How this member is. Send it twice a second.",
   (bool, stopping, "This is the last step before an orderly end, which is no failure. Its task may be to go back.", kOmitEmpty),
   (bool, stuck, "`not_ready` needs an operator, so the rollout is blocked.", kOmitEmpty),
   (Int, health_age_ms, "How long ago the check began that `unhealthy` rests on. One from before the task's end does not count.", kOmitEmpty, range(0, UINT32_MAX)),
-  (Optional<Text>, prepared, "The version (`next`) that `not_ready` and `excluded` are about. Default: the present one.", kOmitEmpty),
+  (Optional<Text>, prepared, "The version (`next`) that `not_ready`, `excluded` and `groups` are about. Default: the present one.", kOmitEmpty),
   (bool, excluded, "The changes of that version are only for other members.", kOmitEmpty),
   (bool, unchanged, "The last task had nothing to change.", kOmitEmpty),
   (bool, keeps_fallback, "The program keeps a copy of the answer's `fallback`. Without one, a late member cannot go back.", kOmitEmpty),
   (bool, heartbeat, "Only says that the program still works on its task. Send it with the same `holder`, and without `done`, `fault`, `unhealthy` and `stopping`. The next step must then come within 10 s. Ignore the answer.", kOmitEmpty),
   (Optional<bool>, gone_back, "Whether the program has returned to `fallback` since the last answer, because its steps failed. If this is missing after such a gap, the trial's task comes again with a new `id`.", kOmitEmpty),
   (Int, health_pending_ms, "How long ago the oldest check began whose result is still open. A soak does not end while one is open that began in it.", kOmitEmpty, range(0, UINT32_MAX)),
-  (Text, process, "Differs with each start of the program. Without it, a crash during the first task of a process is missed.", kOmitEmpty));
+  (Text, process, "Differs with each start of the program. Without it, a crash during the first task of a process is missed.", kOmitEmpty),
+  (List<Text>, groups, "If the version in `prepared` has changes that only some members get: a name for each such group that this member is in, up to 64. Each group has a first stage of its own.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutTask, "What this member should have.",
   (Text, id, "Apply `version` unless this is empty, or the same as `done`."),

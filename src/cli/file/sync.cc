@@ -10,6 +10,7 @@
 #include "base/duration_text.h"
 #include "base/rng.h"
 #include "cli/file/client.h"
+#include "cli/file/tagged_changes.h"
 #include "cli/sync/dir_sync.h"
 #include "cli/sync/staged.h"
 #include "hearsay/files.h"
@@ -132,24 +133,8 @@ Result<Files> held_files(const ApiClient& client, const std::string& prefix, con
   return files;
 }
 
-Files own_announcements(Files announcements, const Tags& tags) {
-  std::erase_if(announcements, [&](const auto& file) {
-    const auto record = services::files::decode_record(file.second);
-    return record && !is_wanted(*record, tags);
-  });
-  return announcements;
-}
-
-// Whether a version changes nothing on this member. Losing a file is a change that may break it, but it keeps its
-// files if none would be left.
-bool is_for_others(const Files& next, const Files& good, const Tags& tags) {
-  const Files own = own_announcements(next, tags);
-  return next != good && (own.empty() || own == own_announcements(good, tags));
-}
-
-Readiness readiness_for(const ApiClient& client, const std::string& prefix, const Files& next, const Files& good) {
-  const auto own = client.call(api::kGetTags);
-  if (own && is_for_others(next, good, own->tags)) return {.is_excluded = true};
+// Whether the agent has the contents of this version's files.
+Readiness readiness_of_contents(const ApiClient& client, const std::string& prefix, const Files& next) {
   const auto held = held_files(client, prefix, next);
   if (held) return {};
   if (held.error().code == Errc::refused) return {held.error().cause, true};
@@ -157,6 +142,18 @@ Readiness readiness_for(const ApiClient& client, const std::string& prefix, cons
   if (wanted.waits_for.empty()) return {"it is waiting for " + held.error().cause};
   if (wanted.error.empty()) return {"it is waiting for " + wanted.waits_for};
   return {"it cannot get " + wanted.waits_for + ": " + wanted.error, true};
+}
+
+Readiness readiness_for(const ApiClient& client, const std::string& prefix, const Files& next, const Files& good) {
+  const auto own = client.call(api::kGetTags);
+  if (!own) return {"it is waiting for " + own.error().cause};
+  if (is_for_others(next, good, own->tags)) return {.is_excluded = true};
+  std::vector<std::string> groups = groups_of_changes(next, good, own->tags);
+  if (groups.size() > kRolloutGroupsMax)
+    return {"its files have more than " + std::to_string(kRolloutGroupsMax) + " different sets of --tag", true};
+  Readiness readiness = readiness_of_contents(client, prefix, next);
+  readiness.groups = std::move(groups);
+  return readiness;
 }
 
 StagedSource staged_files(const ApiClient& client, const std::string& prefix, const DirSync& sync,

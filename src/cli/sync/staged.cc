@@ -74,7 +74,8 @@ class SyncedMachine final : public services::rollout::Machine {
   void log(const std::string& line) override { sync_.print_message(line); }
 
   Readiness prepare(const std::string& version, const std::string& good) override {
-    if (!source_.readiness || version == ready_) return {};
+    if (!source_.readiness) return {};
+    if (version == ready_) return last_;
     // The cause has numbers that change all the time, and each new text is gossiped.
     const auto now = std::chrono::steady_clock::now();
     if (last_.is_stuck && now - looked_at_ < kStuckPause) return last_;
@@ -174,6 +175,7 @@ Result<RolloutTask> send_step(const ApiClient& client, const StepRollout& step, 
   full.gone_back = step.has_gone_back;
   full.health_pending_ms = step.health_pending / kMs;
   full.process = step.process;
+  full.groups = step.groups;
   auto task = client.call(api::kStepRollout, full, patience);
   // During an upgrade, the agent may still be of release 0.4, which refuses the further fields.
   if (!task && task.error().code == Errc::invalid_argument && !step.is_stopping)

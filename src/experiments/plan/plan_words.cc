@@ -41,6 +41,7 @@ std::string plan_words(const sim::ClusterPlan& plan) {
   if (plan.services > 0) words += " --services " + std::to_string(plan.services);
   if (plan.without_sync > 0) words += " --set cluster.without_sync=" + std::to_string(plan.without_sync);
   if (plan.tagged_versions) words += " --set cluster.tagged_versions=true";
+  if (plan.grouped_versions) words += " --set cluster.grouped_versions=true";
   if (plan.slow_services) words += " --set cluster.slow_services=true";
   if (plan.boot_scripts) words += " --set cluster.boot_scripts=true";
   if (plan.one_deployer) words += " --set cluster.one_deployer=true";

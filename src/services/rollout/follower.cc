@@ -67,6 +67,7 @@ StepRollout Follower::next_step() {
   const bool reports_task = task_.next.empty() && !begin_error_.empty();
   step_.prepared = reports_task ? task_.version : task_.next;
   if (!step_.prepared->empty()) readiness = machine_.prepare(*step_.prepared, task_.good);
+  step_.groups = readiness.groups;
   if (reports_task && readiness.waits_for.empty())
     readiness = {.waits_for = begin_error_, .is_stuck = is_begin_overdue_};
   // After a crash, it would not know that it has to go back.

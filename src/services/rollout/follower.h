@@ -6,6 +6,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "hearsay/rollouts.h"
 
@@ -23,6 +24,7 @@ class Machine {
     std::string waits_for{};  // empty: the version can be applied
     bool is_stuck = false;
     bool is_excluded = false;
+    std::vector<std::string> groups{};  // see StepRollout::groups
   };
   virtual Readiness prepare(const std::string& version, const std::string& good) = 0;
 

@@ -1,6 +1,7 @@
 #include "services/rollout/judge.h"
 
 #include <algorithm>
+#include <span>
 
 #include "base/check.h"
 #include "services/rollout/failures.h"
@@ -164,7 +165,7 @@ class Judge {
 
   void give_turns() {
     out_.stage = std::min(queue_.stage(), out_.stages);
-    const auto open_end = queue_.order.begin() + static_cast<std::ptrdiff_t>(queue_.open());
+    const std::set<std::string> with_turn = members_with_turn(queue_.order);
     const bool has_share = queue_.has_share;
     // A member that has begun, and is suspect now, may be dying of the version. One without a report may have died
     // of it. One that has begun in another run must show first that it is still there.
@@ -176,17 +177,21 @@ class Judge {
     });
     const bool may_be_halted = (is_late_ ? facts_.awaits_late_records : facts_.awaits_records) && queue_.begun == 0;
     if (run_.orders.is_at_once || (has_share && !is_in_doubt && !may_be_halted && !awaits_calm(judged_)))
-      verdict_.may_begin = {queue_.order.begin(), open_end};
+      verdict_.may_begin = with_turn;
     // A member beyond the stage may already have its confirmations, and the others may not see it.
     const bool fits_into_stage = queue_.begun <= queue_.open();
-    if (has_share && queue_.begun > 0 && fits_into_stage && !is_announced_by_outsider()) name_stage();
+    if (has_share && queue_.begun > 0 && fits_into_stage && !is_announced_by_outsider()) name_stage(with_turn);
     const bool follows_the_plan = !is_late_ && queue_.stage() > 1;
-    if (follows_the_plan && needs_witness()) ask_witness();
+    if (follows_the_plan && (needs_witness() || !queue_.groups.are_all_proven())) ask_witness();
     verdict_.is_confirmed =
         run_.orders.is_at_once || (fits_into_stage && (follows_the_plan || is_stage_confirmed()));
     if (!verdict_.is_confirmed && !verdict_.stage_id.empty()) list_missing_confirmations();
     verdict_.has_nobody_to_try = queue_.counted.empty();
     show(has_share ? wait_in_stage(judged_, verdict_.due != Due::nothing) : wait_for_share(judged_));
+  }
+
+  std::set<std::string> members_with_turn(const std::vector<std::string>& order) const {
+    return queue_.groups.admitted(facts_, std::span(order).first(queue_.open()));
   }
 
   // That member follows another edition of the plan. It either withdraws soon, or has died of the version.
@@ -199,13 +204,13 @@ class Judge {
                             std::ranges::count_if(queue_.order, has_announced);
   }
 
-  void name_stage() {
-    const std::size_t count = is_late_ ? queue_.open() : queue_.ends.front();
-    const std::set<std::string> names(queue_.order.begin(),
-                                      queue_.order.begin() + static_cast<std::ptrdiff_t>(count));
+  void name_stage(const std::set<std::string>& with_turn) {
+    const auto first_stage = std::span(queue_.order).first(queue_.ends.front());
+    const std::set<std::string> names = is_late_ ? with_turn : std::set<std::string>(std::from_range, first_stage);
     verdict_.stage_id = trial_;
     // An announcement that was withdrawn and made again needs new confirmations.
-    if (count == 1) verdict_.stage_id += " " + std::to_string(facts_.member(queue_.order.front()).report.turns);
+    if (names.size() == 1)
+      verdict_.stage_id += " " + std::to_string(facts_.member(queue_.order.front()).report.turns);
     for (const std::string& name : names) verdict_.stage_id = id_of({verdict_.stage_id, name});
   }
 
@@ -225,14 +230,31 @@ class Judge {
       if (facts_.member(queue_.order[place]).report.format >= kReportFormat) verdict_.witness = queue_.order[place];
     }
     if (verdict_.witness.empty()) return;
-    const auto& confirmed = facts_.member(verdict_.witness).report.confirms;
-    for (const std::string& name : queue_.order) {
+    const std::vector<std::string>& confirmed = facts_.member(verdict_.witness).report.confirms;
+    const auto holds_turn = [&](const std::string& name) {
+      const Phase phase = facts_.member(name).phase_in(trial_);
+      return is_trying(phase) ||
+             (phase == Phase::announced && std::ranges::contains(confirmed, announcement_of(name)));
+    };
+    // Two members may announce the same turn, by different editions of the plan. The one that the witness has
+    // confirmed keeps it, because it may have begun.
+    std::vector<std::string> order = queue_.order;
+    std::ranges::stable_partition(order, holds_turn);
+    const std::set<std::string> with_turn = members_with_turn(order);
+    const bool is_needed_by_all = needs_witness();
+    for (const std::string& name : order) {
       const Participant& member = facts_.member(name);
       if (member.phase_in(trial_) != Phase::announced) continue;
-      const std::string announcement = id_of({trial_, name, std::to_string(member.report.turns)});
-      if (verdict_.announcements.size() < kAnnouncementsMax) verdict_.announcements.push_back(announcement);
-      if (std::ranges::count(confirmed, announcement) == 0) verdict_.unheard.insert(name);
+      if (!is_needed_by_all && queue_.groups.are_proven(member)) continue;
+      const bool is_confirmed = holds_turn(name);
+      if ((is_confirmed || with_turn.contains(name)) && verdict_.announcements.size() < kAnnouncementsMax)
+        verdict_.announcements.push_back(announcement_of(name));
+      if (!is_confirmed) verdict_.unheard.insert(name);
     }
+  }
+
+  std::string announcement_of(const std::string& name) const {
+    return id_of({trial_, name, std::to_string(facts_.member(name).report.turns)});
   }
 
   // Two different views of a stage cannot both have a majority. If exactly half of the members are up, all must

@@ -91,7 +91,7 @@ class Revision {
       const std::string& name = queue_.order[place];
       dropped.insert(name);
       const Participant& member = facts_.member(name);
-      if (has_ever_passed(member, facts_.present)) plan_.passed_earlier.insert(name);
+      if (has_ever_passed(member, facts_.present)) note_pass(name);
       // Without those that have passed, the rollout may return to the first stage.
       if (member.report.passed == plan_.version || place < queue_.passed || has_departed_unseen(name))
         invited =
@@ -102,6 +102,14 @@ class Revision {
     if (!dropped.empty()) plan_.largest_stage = static_cast<std::uint32_t>(largest_stage_reached(facts_, queue_));
     std::erase_if(plan_.order, [&](const std::string& name) { return dropped.contains(name); });
     for (const std::string& name : dropped) plan_.started.erase(name);
+  }
+
+  void note_pass(const std::string& name) {
+    plan_.passed_earlier.insert(name);
+    for (const std::string& group : facts_.member(name).report.groups) {
+      if (queue_.groups.is_proven(group) && plan_.proven_groups.size() < kStartsNotedMax)
+        plan_.proven_groups.insert(group);
+    }
   }
 
   // Once a machine has ended and another has come, the fleet may be being replaced. The usual order would then give

@@ -161,6 +161,7 @@ void arrange(Queue& queue, const Facts& facts, const Run& run, const std::string
   queue.order.clear();
   for (std::vector<std::string>& names : by_rank) std::ranges::move(names, std::back_inserter(queue.order));
   queue.ends = stage_ends(run.orders.is_at_once ? "100%" : stages, queue.order.size());
+  if (!run.orders.is_at_once) queue.groups = Groups(facts, run, queue.order, stages);
   std::vector<Duration> passed_ago;
   for (const std::string& name : queue.order) {
     const Phase phase = phase_of(name);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "services/rollout/facts.h"
+#include "services/rollout/groups.h"
 
 namespace hearsay::services::rollout {
 
@@ -22,6 +23,7 @@ struct Queue {
   std::set<std::string> passed_earlier{};
   std::size_t begun = 0;  // with those that have passed
   Duration stage_age{};   // since the last member of the stage before has passed
+  Groups groups{};
 
   // Those that should get the version, also outside the queue, and those of them that are up.
   std::vector<std::string> counted{};

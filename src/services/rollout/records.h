@@ -54,6 +54,9 @@ struct Report {
   std::string passed{};     // that it has passed with, and may keep until its next turn
   std::string excluded{};   // whose changes are only for other members
   std::string postponed{};  // whose late turn it has begun, and has left for a newer version
+  // StepRollout::groups of the version that it has last prepared, each as that version, a dot and a hash of the
+  // name.
+  std::set<std::string> groups{};
 
   bool is_late = false;               // its trial is of a version that has passed all stages
   bool is_new = false;                // ... and needed no turn, because the member or the prefix is new
@@ -110,6 +113,7 @@ struct Report {
     field("passed", passed);
     field("excluded", excluded);
     field("postponed", postponed);
+    field("group", groups);
     field("late", is_late);
     field("new", is_new);
     field("unproven", is_unproven);
@@ -187,7 +191,9 @@ struct Plan {
   std::set<std::string> ended_unhealthy{};
   // These had passed when they lost their place. See Queue::passed_earlier.
   std::set<std::string> passed_earlier{};
-  // Report::first_start() of the last member that has ended with the version (turn_order.h). 0: none has.
+  // Report::groups whose first stage had passed when one of their members lost its place.
+  std::set<std::string> proven_groups{};
+  // Report::first_start() of the last member that has lost its place by an orderly end (turn_order.h). 0: none has.
   std::uint64_t last_ended_start = 0;
   bool operator==(const Plan&) const = default;
   void each(auto field) {
@@ -210,6 +216,7 @@ struct Plan {
     field("largest_stage", largest_stage);
     field("ended_unhealthy", ended_unhealthy);
     field("passed_earlier", passed_earlier);
+    field("proven_group", proven_groups);
     field("last_ended_start", last_ended_start);
   }
 };

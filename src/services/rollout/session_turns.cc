@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "services/rollout/first_version.h"
+#include "services/rollout/groups.h"
 #include "services/rollout/queue.h"
 #include "services/rollout/session.h"
 
@@ -146,6 +147,7 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
     report_.excluded.clear();
   }
   if (is_prepared && !is_excluded && &run == &in.facts.present) report_.excluded.clear();
+  if (is_prepared) report_.groups = group_ids(run.version, step.groups);
   const bool is_ready = is_prepared ? step.not_ready.empty() : !step.prepared;
   // It cannot speak for a change that it does not get. After the stages it catches up like any other.
   const bool stands_aside = is_excluded && &run == &in.facts.present;

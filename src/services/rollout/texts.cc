@@ -20,6 +20,10 @@ std::optional<Error> fault_of(const StepRollout& step) {
   if (step.task_max <= Duration{}) return wrong("a task has no time", "allow some");
   if (step.health_age < Duration{} || step.health_pending < Duration{})
     return wrong("the age of the health is negative", "give 0 or more");
+  if (step.groups.size() > kRolloutGroupsMax)
+    return Error{Errc::invalid_argument,
+                 "a member can be in at most " + std::to_string(kRolloutGroupsMax) + " groups",
+                 "roll out the changes in several versions"};
   if (step.is_heartbeat &&
       (!step.done.empty() || !step.fault.empty() || !step.unhealthy.empty() || step.is_stopping))
     return wrong("a heartbeat cannot report the result of a task, the health, or an end",

@@ -66,7 +66,9 @@ RolledMachine::Readiness RolledMachine::prepare(const std::string& version, cons
   const bool is_late_without_change =
       version == good && version != directory.fallback && are_alike(version, directory.fallback);
   if (is_excluded || is_late_without_change) excluded_from_ = version;
-  return {.is_excluded = is_excluded};
+  Readiness readiness{.is_excluded = is_excluded};
+  if (versions_.contains(version) && versions_.at(version).is_in_group(place_)) readiness.groups = {"role=db"};
+  return readiness;
 }
 
 Result<RolledMachine::Applied> RolledMachine::apply(const std::string& version, bool /*is_trial*/) {

@@ -98,13 +98,21 @@ void RolloutPromises::on_unaffected(Place place, const std::string& version) {
 void RolloutPromises::check_turn(Place place, const std::string& version) {
   const History& history = histories_[version];
   const Group& group = machines_[place].printed_good.contains(version) ? history.late : history.staged;
+  const RolledVersion& rolled = versions_.at(version);
+  const auto check_limit = [&](const Group& machines, std::size_t allowed, const char* promise) {
+    if (machines.exposed.size() <= allowed) return;
+    std::vector<std::string> names;
+    for (const Place exposed : machines.exposed) names.push_back(name_of(exposed));
+    agents_.found(place, promise,
+                  base::listed(names) + " have had \"" + rolled.value + "\", and it has worked on " +
+                      std::to_string(machines.proven.size()));
+  };
   const std::size_t allowed = group.proven.empty() ? 1 : group.proven.size() < 3 ? 2 : SIZE_MAX;
-  if (group.exposed.size() <= allowed) return;
-  std::vector<std::string> names;
-  for (const Place exposed : group.exposed) names.push_back(name_of(exposed));
-  agents_.found(place, "a version stays in its stage until it has passed there",
-                base::listed(names) + " have had \"" + versions_.at(version).value + "\", and it has worked on " +
-                    std::to_string(group.proven.size()));
+  check_limit(group, allowed, "a version stays in its stage until it has passed there");
+  Group with_file = group;
+  for (std::set<Place>* places : {&with_file.exposed, &with_file.proven})
+    std::erase_if(*places, [&](Place other) { return !rolled.is_in_group(other); });
+  if (with_file.proven.empty()) check_limit(with_file, 1, "a change for some members has a first stage among them");
 }
 
 void RolloutPromises::on_started(Place place) { machines_[place].up_since = agents_.clock(); }

@@ -26,7 +26,9 @@ struct RolledVersion {
   bool is_initial = false;                    // it is there before the first sync
   // Not null: it differs from that version only in a file for the machines with a tag.
   const RolledVersion* base = nullptr;
+  std::uint64_t group = 0;  // a bit for each place that gets a further file with it
 
+  bool is_in_group(Place place) const { return (group >> place % 64 & 1) != 0; }
   bool is_for(Place place) const { return base == nullptr || place % 3 != 2; }
   // The version whose files this machine has with it.
   const RolledVersion& files_at(Place place) const { return is_for(place) ? *this : base->files_at(place); }

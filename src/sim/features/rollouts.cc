@@ -32,6 +32,13 @@ RolledVersion pick_initial_version(base::Rng rng) {
   return {.value = "bad on some 0", .flaw = flaw, .victims = rng.next(), .is_initial = true};
 }
 
+// Half of the flaws are in the file that only the group gets.
+void add_group(RolledVersion& version, base::Rng& rng) {
+  version.group = rng.next();
+  version.value += " with a group";
+  if (rng.chance(0.5)) version.victims &= version.group;
+}
+
 class StagedVersions final : public Feature {
  public:
   using Feature::Feature;
@@ -111,6 +118,7 @@ class StagedVersions final : public Feature {
     }
     if (agents_.plan().tagged_versions && rng.chance(0.5)) version.base = present_version(fault.place);
     if (version.base != nullptr) version.value += " for tagged";
+    if (agents_.plan().grouped_versions && version.base == nullptr) add_group(version, rng);
     version.value += " " + std::to_string(versions_.size() - 1);
     agents_.say(fault.place, "rolls out: " + version.value);
     promises_.on_written(id_of_value(version.value));

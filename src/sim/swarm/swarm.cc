@@ -356,10 +356,11 @@ ClusterPlan replaced_fleet_plan(std::uint64_t seed) {
 
 ClusterPlan rollout_swarm_plan(std::uint64_t seed) {
   const bool is_replaced = base::Rng(seed).fork("kind of fleet").chance(0.1);
-  const ClusterPlan plan =
-      is_replaced ? replaced_fleet_plan(seed) : with_final_shutdowns(returning_fleet_plan(seed));
   // A machine that boots for longer than a soak would need a longer life.
-  return is_replaced ? with_early_verdicts(plan) : with_slow_services(with_early_verdicts(plan));
+  ClusterPlan plan = is_replaced ? replaced_fleet_plan(seed)
+                                 : with_slow_services(with_final_shutdowns(returning_fleet_plan(seed)));
+  plan.grouped_versions = base::Rng(seed).fork("groups").chance(0.25);
+  return with_early_verdicts(std::move(plan));
 }
 
 ClusterPlan swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, false); }

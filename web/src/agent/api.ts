@@ -1091,6 +1091,7 @@ export interface RolloutStep {
   gone_back?: boolean;
   health_pending_ms?: number;
   process?: string;
+  groups?: string[];
 }
 export interface RolloutTask {
   id: string;

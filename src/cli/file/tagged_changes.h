@@ -1,0 +1,21 @@
+// What a version of files means for a member with certain tags. `next` and `good` are the announcements of that
+// version and of the last good one, by name.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/sync/wanted_files.h"
+#include "hearsay/member.h"
+
+namespace hearsay::cli {
+
+// Whether it changes nothing on this member. Losing a file is a change that may break it, but it keeps its files if
+// none would be left.
+bool is_for_others(const Files& next, const Files& good, const Tags& tags);
+
+// See StepRollout::groups: one for each --tag of a file that this member gets or loses. A late member may come from
+// any version, so all its files count if `next` is the good one.
+std::vector<std::string> groups_of_changes(const Files& next, const Files& good, const Tags& tags);
+
+}  // namespace hearsay::cli
