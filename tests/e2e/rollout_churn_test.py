@@ -38,7 +38,7 @@ def test_going_back_names_a_member_whose_killed_sync_has_left_it_with_the_versio
     wait_until("it soaks", lambda: rollout(second)["members"][0]["state"] == "soaking")
     first.sync.kill()
     said = run(second, "kv put web/conf 2 --wait applied")
-    assert has(first) == "3" and f"until their sync runs: {first.name}" in said
+    assert has(first) == "3" and f"until their sync has gone back: {first.name}" in said
 
 
 def test_a_halt_names_a_member_whose_sync_was_killed_while_it_applied_the_version(fleet):
@@ -46,7 +46,7 @@ def test_a_halt_names_a_member_whose_sync_was_killed_while_it_applied_the_versio
     run(second, "kv put web/conf 3")
     wait_until("it has switched its files", lambda: has(first) == "3")
     first.sync.kill()
-    assert f"these may keep a halted version until their sync runs: {first.name}" in run(second, "rollout status web --wait", 1)
+    assert f"these may keep a halted version until their sync has gone back: {first.name}" in run(second, "rollout status web --wait", 1)
 
 
 def test_writing_the_same_values_again_does_not_end_the_wait_for_an_agent_that_may_have_a_halt(fleet):
@@ -211,7 +211,7 @@ def test_a_barred_member_that_cannot_go_back_keeps_its_turn_and_is_named_afterwa
     fleet.sync(successor := invite("web"))
     wait_until("the status says so", lambda: "going back has failed" in rollout(deployer)["line"], 60)
     assert has(successor) == "1"
-    assert f"until their sync runs: {barred.name}" in run(deployer, "kv put web/conf 1 --wait applied")
+    assert f"until their sync has gone back: {barred.name}" in run(deployer, "kv put web/conf 1 --wait applied")
 
 
 def test_a_barred_member_whose_sync_is_killed_halts_the_version(fleet, tmp_path):
@@ -220,7 +220,7 @@ def test_a_barred_member_whose_sync_is_killed_halts_the_version(fleet, tmp_path)
     fleet.sync(successor := invite("web"))
     said = run(deployer, "rollout status web --wait --timeout 60s", 1)
     assert "halted in stage 1" in said and f"{barred.name}: its sync has stopped" in said
-    assert f"may keep a halted version until their sync runs: {barred.name}" in said
+    assert f"may keep a halted version until their sync has gone back: {barred.name}" in said
     assert has(successor) == "1"
 
 

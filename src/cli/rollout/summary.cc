@@ -164,9 +164,9 @@ std::string rollout_remarks(const api::Rollout& rollout) {
   // That looks like a scale-in, so it need not have halted the version.
   text += remark("shut down or left while trying this version, so check that it was not the cause",
                  rollout.ended_in_trial);
-  text += remark("these may keep a halted version until their sync runs",
+  text += remark("these may keep a halted version until their sync has gone back",
                  members_down_with(rollout, {Rollout::State::halted, Rollout::State::aborted}));
-  text += remark("these may keep a version that was replaced before it had passed, until their sync runs",
+  text += remark("these may keep a version that was replaced before it had passed, until their sync has gone back",
                  members_down_with(rollout, {Rollout::State::replaced}));
   if (is_taken_back(rollout) && is_after_stages(rollout))
     text +=

@@ -10,6 +10,8 @@ namespace hearsay::services::rollout {
 
 // For the report of a member that is up, and has just joined or restarted.
 inline constexpr Duration kReportWait = std::chrono::seconds(15);
+// Between two steps of a sync that has no task.
+inline constexpr Duration kStepMax = std::chrono::seconds(10);
 // For the keys of a member that this node has just met.
 inline constexpr Duration kRecordsWait = std::chrono::seconds(5);
 // For each list of missing members in one report. The others follow when these are skipped.
@@ -55,6 +57,8 @@ struct Participant {
   Duration reporting_for{};        // without a gap
   std::string wiped_in{};          // a trial that it had begun, and knows nothing of any more
   bool is_reporting = false;       // that report is still published
+  bool is_agent_up = false;        // whatever its sync does
+  bool is_readmitted = false;      // it has just got its permission back, and its sync has not reported since
   bool has_left = false;           // it has left the cluster, or is forgotten
   bool is_leaving = false;         // it has begun to
   bool has_said_farewell = false;  // it has left or shut down in order, and is not back

@@ -78,6 +78,16 @@ std::set<std::string> members_lost_by_others(const JudgedRun& judged) {
   return names;
 }
 
+// It says only what this node has seen, because the operator looks for the cause there.
+std::string how_it_fell_silent(const Participant& member) {
+  const std::string when = " after it had begun to apply the version";
+  if (member.is_barred && member.is_agent_up)
+    return " lost its permission" + when + ", and its agent has restarted without confirming a clean rollback";
+  if (member.is_barred) return " lost its permission" + when + ", and is now down or revoked";
+  if (member.lacks_result) return " left or shut down" + when + ", without reporting the result";
+  return " went down" + when;
+}
+
 }  // namespace
 
 std::optional<End> find_reported_failure(const JudgedRun& judged) {
@@ -102,9 +112,7 @@ std::optional<End> find_lost_member(const JudgedRun& judged) {
     if (!member.is_silent() || judged.is_skipped(name) || has_departed) continue;
     if (!judged.is_watched(member) && !lost_by_others.contains(name)) continue;
     const std::string& doubt = member.barred_word.note;
-    End failure =
-        halt_by(judged, name,
-                name + " went down after it had begun to apply the version" + (doubt.empty() ? "" : "; " + doubt));
+    End failure = halt_by(judged, name, name + how_it_fell_silent(member) + (doubt.empty() ? "" : "; " + doubt));
     failure.is_by_silence = true;
     return failure;
   }

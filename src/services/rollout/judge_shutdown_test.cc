@@ -207,6 +207,18 @@ TEST_F(RolloutWithShutdowns, shutdowns_during_trials_are_allowed_as_far_as_other
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
 }
 
+TEST_F(RolloutWithShutdowns, a_member_that_has_ended_in_order_is_not_said_to_be_silent_or_down) {
+  set("a", Presence::stopped);
+  EXPECT_EQ(verdict().rollout.reason, "a has no sync running; the others continue in a few seconds");
+  set("a", Phase::soaking);
+  set("a", Presence::down);
+  facts.members.at("a").lacks_result = facts.members.at("a").has_said_farewell = true;
+  EXPECT_EQ(verdict().failure.failure,
+            "a left or shut down after it had begun to apply the version, without reporting the result");
+  EXPECT_EQ(with_member_rows(facts, verdict()).members.front().note,
+            "it has left or shut down, and has not reported how its trial ended");
+}
+
 TEST_F(RolloutWithShutdowns, a_result_names_members_that_ended_in_their_trial_even_if_they_are_forgotten) {
   set("abcde", Phase::passed);
   set("f", Phase::soaking);

@@ -34,6 +34,13 @@ MemberState reported_state(const Facts& facts, const Participant& member, bool i
   return report.has.empty() && report.phase == Phase::waiting ? MemberState::applying : MemberState::waiting;
 }
 
+// Every member without a present report has the state `down`, but only some of them are.
+const char* why_not_up(const Participant& member) {
+  if (member.has_said_farewell) return "it has left or shut down, and has not reported how its trial ended";
+  if (member.is_agent_up) return "its agent is up, but its sync has not reported since that agent started";
+  return member.presence == Presence::unsure ? "it is suspect, or has just returned" : "";
+}
+
 std::string note_of(const Facts& facts, const Participant& member) {
   const Run& run = facts.shown();
   const Report& report = member.report;
@@ -45,6 +52,8 @@ std::string note_of(const Facts& facts, const Participant& member) {
   const std::string failure = has_failed      ? "; before: " + report.note
                               : was_unhealthy ? "; before, it had turned unhealthy with this version"
                                               : "";
+  if (member.is_readmitted)
+    return "its permission has just returned, and its sync has not reported since" + failure;
   if (member.has_departed()) return "it has left or shut down" + failure;
   if (report.is_stopped) return "its sync does not run" + failure;
   if (!has_failed && report.halted_trial == run.trial()) return report.halted_failure;
@@ -56,6 +65,7 @@ std::string note_of(const Facts& facts, const Participant& member) {
   if (member.is_up() && tries_another && report.note.empty())
     return facts.is_good(report.tried) ? "it is still trying the last good version"
                                        : "it is still busy with another version";
+  if (!member.is_up() && report.note.empty()) return why_not_up(member);
   return report.note;
 }
 
@@ -77,6 +87,7 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
   row.has_tried = is_this(member.report.tried) || is_this(member.report.has) || member.wiped_in == run.trial();
   row.is_on_trial = member.is_up() && is_on_trial(member.report);
   row.status = member.is_up() ? reported_state(facts, member, is_for_all) : MemberState::down;
+  if (member.is_readmitted && member.report.phase != Phase::failed) row.status = MemberState::waiting;
   if ((is_for_all ? run.orders.left_out : run.orders.skipped).contains(name)) row.status = MemberState::skipped;
   row.has_departed = member.has_departed();
   // A sync that ends in order goes back by itself.

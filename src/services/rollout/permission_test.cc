@@ -2,6 +2,7 @@
 #include "services/rollout/permission.h"
 
 #include "services/rollout/census.h"
+#include "services/rollout/member_rows.h"
 #include "services/rollout/plan.h"
 #include "services/rollout/roster.h"
 #include "services/rollout/service.h"
@@ -90,6 +91,21 @@ TEST_F(RolloutPermission, a_barred_member_that_has_passed_must_confirm_its_rollb
   steady += kAbsentWait;
   roster.refresh(with_keys(), facts);
   EXPECT_TRUE(facts.member("m10").lacks_result);
+}
+
+TEST_F(RolloutPermission, a_member_whose_permission_returns_is_not_down_until_its_sync_has_had_time_to_report) {
+  Roster roster(former);
+  bar_m10_in_trial(roster, Phase::waiting);
+  Report refused = facts.member("m10").report;
+  refused.is_stopped = refused.has_ended = true;
+  admitter.give_role(keys.records, 2, 10, {"rollout:web/"});
+  roster.on_report(with_keys(), facts, "m10", refused);
+  const auto row = [this] { return with_member_rows(facts, judge(facts).present).members.at(0); };
+  EXPECT_EQ(row().state, "waiting");
+  steady += kStepMax;
+  roster.refresh(with_keys(), facts);
+  EXPECT_EQ(row().state, "down");
+  EXPECT_EQ(row().note, "its sync does not run");
 }
 
 TEST_F(RolloutPermission, a_barred_member_cannot_make_up_participants) {

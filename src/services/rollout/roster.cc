@@ -197,8 +197,12 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   const bool was_barred = member.is_barred;
   member.is_barred = !member.is_reporting && is_barred(context, facts, name, was_barred);
   if (was_barred && !member.is_barred && member.presence == Presence::removed) member.presence = Presence::down;
-  const bool is_there = status == Status::alive && member.is_reporting && !members.is_unreachable(id) &&
-                        !has_lost_address(context, id);
+  member.is_agent_up = status == Status::alive && !members.is_unreachable(id) && !has_lost_address(context, id);
+  const bool is_there = member.is_agent_up && member.is_reporting;
+  // Its agent has reported the refused sync as stopped. A sync that still runs takes a step within this time.
+  if (was_barred && !member.is_barred) seen.readmitted_until = later(now, kStepMax);
+  if (member.is_barred || (member.is_reporting && !member.report.is_stopped)) seen.readmitted_until = Time::min();
+  member.is_readmitted = member.is_agent_up && now < seen.readmitted_until;
 
   const Sighting sighting{id, status, is_there};
   // Behind a partition, it may have been down without a gap in what this node has of it.

@@ -36,6 +36,7 @@ class Roster {
     Time phase_at{};
     Time reporting_since{};
     Time absent_since = kNever;
+    Time readmitted_until = Time::min();  // see Participant::is_readmitted
     EndWitness end{};
   };
   // What the table says about a member now.

@@ -11,7 +11,6 @@ namespace hearsay::services::rollout {
 
 // The others hear that a member will apply a version at least this long before it does.
 inline constexpr Duration kAnnouncement = std::chrono::milliseconds(500);
-inline constexpr Duration kStepMax = std::chrono::seconds(10);
 // A member that was healthy before has at most this long to be healthy again after it has applied a version.
 inline constexpr Duration kRecoveryMax = std::chrono::seconds(15);
 

@@ -443,7 +443,9 @@ void Tracker::review(Context& context) {
   const auto is_over = [](const Verdict& verdict) {
     return verdict.rollout.state != Rollout::State::running && verdict.rollout.state != Rollout::State::blocked;
   };
-  const auto is_unsure = [](const auto& member) { return member.second.presence == Presence::unsure; };
+  const auto is_unsure = [](const auto& member) {
+    return member.second.presence == Presence::unsure || member.second.is_readmitted;
+  };
   const bool is_at_rest = is_over(verdicts_.present) && is_over(verdicts_.late) && !has_duty() &&
                           facts_.blocked_by == Rollout::Cause::none &&
                           std::ranges::none_of(facts_.members, is_unsure);

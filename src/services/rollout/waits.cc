@@ -127,6 +127,7 @@ struct StageMembers {
   std::vector<std::string> applying;
   std::vector<std::string> soaking;
   std::vector<std::string> away;
+  std::vector<std::string> stopped;  // only their syncs
   std::vector<std::string> departed;
   Duration quiet_for{};  // since the last of them has changed
 };
@@ -136,7 +137,9 @@ StageMembers sort_stage_members(const JudgedRun& judged) {
   StageMembers members;
   members.quiet_for = queue.stage_age;
   const auto add_absent = [&](const std::string& name) {
-    (judged.facts.member(name).has_departed() ? members.departed : members.away).push_back(name);
+    const Participant& member = judged.facts.member(name);
+    const bool is_stopped = member.presence == Presence::stopped && member.phase_in(judged.trial) == Phase::waiting;
+    (member.has_departed() ? members.departed : is_stopped ? members.stopped : members.away).push_back(name);
   };
   for (const std::string& name : members_with_turn(queue)) {
     const Participant& member = judged.facts.member(name);
@@ -246,6 +249,8 @@ Wait wait_in_stage(const JudgedRun& judged, bool is_record_due) {
   if (members.away.empty() && !members.departed.empty())
     return {some_of(members.departed, " has", " have") +
             " left or shut down; the others continue in a few seconds"};
+  if (members.away.empty() && !members.stopped.empty())
+    return {some_of(members.stopped, " has", " have") + " no sync running; the others continue in a few seconds"};
   if (members.away.empty() && members.waiting.empty()) return {"further members are being added to the plan"};
   return wait_for_silent_members(judged, members, is_record_due);
 }

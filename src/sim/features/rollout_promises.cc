@@ -208,9 +208,9 @@ void RolloutPromises::check_halt(Place place, const Rollout& rollout) {
 // A real autoscaler never stops, so it is not enough that a rollout ends after the last replacement.
 void RolloutPromises::check_pace(Place place, const Rollout& rollout) {
   const Duration limit = agents_.plan().rollout_max;
-  const History& history = histories_[rollout.version];
+  History& history = histories_[rollout.version];
   if (limit == Duration{} || history.is_done || !versions_.at(rollout.version).is_flawless()) return;
-  if (agents_.clock() > history.written_at + limit)
+  if (agents_.clock() > history.written_at + limit && !std::exchange(history.is_overdue, true))
     agents_.found(place, "a good version passes its stages while machines are replaced", rollout.line());
 }
 

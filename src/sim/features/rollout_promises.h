@@ -75,6 +75,7 @@ class RolloutPromises {
     std::set<Place> ran{};
     Duration written_at{};
     bool is_done = false;
+    bool is_overdue = false;
     bool has_orders = false;
     bool is_first = false;      // of a cluster, so it has a single stage
     std::set<Place> at_once{};  // the machines of that stage
