@@ -13,7 +13,15 @@ bool is_watched_in_run(const Participant& member, std::uint64_t run) {
 
 }  // namespace
 
-void believe_barred_report(Participant& member, const Report& told) {
+void believe_barred_report(Participant& member, const Report& told, bool has_turn) {
+  // Its last permitted report may have been replaced before it had arrived here.
+  const bool has_begun_unseen = has_turn && told.started == member.report.started && is_trying(told.phase) &&
+                                member.phase_in(told.trial) == Phase::waiting;
+  if (has_begun_unseen) {
+    member.report.trial = told.trial;
+    member.report.tried = told.tried;
+    member.report.phase = Phase::applying;  // it is not believed if it says that it has passed
+  }
   if (told.started != member.report.started || told.trial != member.report.trial) return;
   BarredWord& word = member.barred_word;
   const bool has_gone_back = told.has_ended && told.has != told.tried;

@@ -49,6 +49,7 @@ struct Queue {
   std::size_t open() const {
     return ends[stage() - 1] - (passed == 0 || is_in_last_stage() ? 0 : passed_earlier.size());
   }
+  bool is_open_to(const std::string& name) const;
   // The share: half of the members.
   std::size_t needed() const { return counted.empty() ? 1 : (counted.size() + 1) / 2; }
   // Whether these are half of the members, if `ended` further ones that have passed are added to both.
