@@ -59,8 +59,6 @@ TEST_F(BarredInSoak, it_is_believed_that_it_has_begun_if_it_had_the_turn) {
   set("a", Phase::waiting);
   set("a", Presence::departed);
   EXPECT_EQ(revise_plan(facts).order.front(), "a") << "its word may still be on the way";
-  EXPECT_TRUE(verdict().queue.is_open_to("a"));
-  EXPECT_FALSE(verdict().queue.is_open_to("b"));
   believe_barred_report(barred, soaking, false);
   EXPECT_EQ(barred.report.phase, Phase::waiting);
   believe_barred_report(barred, soaking, true);

@@ -16,6 +16,8 @@ TEST_F(RolloutGroups, a_group_in_the_last_stage_has_a_first_stage_of_its_own) {
   add_to_group("def", "db");
   set("abc", Phase::passed);
   EXPECT_EQ(allowed(), "abcd");
+  EXPECT_EQ(verdict().rollout.reason, "d has not begun yet");
+  EXPECT_TRUE(with_member_rows(facts, verdict()).members.back().note.contains("until the first of those"));
   set("d", Phase::soaking);
   EXPECT_EQ(allowed(), "abcd");
   EXPECT_EQ(verdict().rollout.line(), "stage 3 of 3: d has applied it, and is being watched");

@@ -165,7 +165,7 @@ class Judge {
 
   void give_turns() {
     out_.stage = std::min(queue_.stage(), out_.stages);
-    const std::set<std::string> with_turn = members_with_turn(queue_.order);
+    const std::set<std::string> with_turn = queue_.members_with_turn(facts_);
     const bool has_share = queue_.has_share;
     // A member that has begun, and is suspect now, may be dying of the version. One without a report may have died
     // of it. One that has begun in another run must show first that it is still there.
@@ -188,10 +188,6 @@ class Judge {
     if (!verdict_.is_confirmed && !verdict_.stage_id.empty()) list_missing_confirmations();
     verdict_.has_nobody_to_try = queue_.counted.empty();
     show(has_share ? wait_in_stage(judged_, verdict_.due != Due::nothing) : wait_for_share(judged_));
-  }
-
-  std::set<std::string> members_with_turn(const std::vector<std::string>& order) const {
-    return queue_.groups.admitted(facts_, std::span(order).first(queue_.open()));
   }
 
   // That member follows another edition of the plan. It either withdraws soon, or has died of the version.
@@ -240,7 +236,7 @@ class Judge {
     // confirmed keeps it, because it may have begun.
     std::vector<std::string> order = queue_.order;
     std::ranges::stable_partition(order, holds_turn);
-    const std::set<std::string> with_turn = members_with_turn(order);
+    const std::set<std::string> with_turn = queue_.groups.admitted(facts_, std::span(order).first(queue_.open()));
     const bool is_needed_by_all = needs_witness();
     for (const std::string& name : order) {
       const Participant& member = facts_.member(name);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 
 namespace hearsay::services::rollout {
 namespace {
@@ -117,6 +118,16 @@ std::uint32_t stage_shown(const Run& run, const Queue& queue, std::size_t place)
   return was_replaced_before_halt(run, name) && stage > run.halt->stage ? 0 : stage;
 }
 
+// Their stage has begun, so an operator would otherwise look for a fault on them. `rows` are those of the queue.
+void note_waits_for_groups(const Facts& facts, const Queue& queue, std::vector<Rollout::Member>& rows) {
+  if (rows.empty() || queue.groups.are_all_proven()) return;
+  const std::set<std::string> with_turn = queue.members_with_turn(facts);
+  for (Rollout::Member& row : std::span(rows).first(queue.open())) {
+    if (row.status == MemberState::waiting && row.note.empty() && !with_turn.contains(row.name))
+      row.note = "only some members get one of its changes, and it waits until the first of those have passed";
+  }
+}
+
 // The plan has those that the cluster has forgotten. The reports have late members, and those that the plan has not
 // dropped yet.
 std::vector<std::string> members_ended_in_trial(const Facts& facts) {
@@ -150,6 +161,7 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
   };
   for (std::size_t place = 0; rollout.stages > 0 && place < queue.order.size(); ++place)
     add(queue.order[place], stage_shown(facts.shown(), queue, place));
+  if (verdict.course == Verdict::Course::take_turns) note_waits_for_groups(facts, queue, rollout.members);
   const std::string stages = facts.present.plan ? facts.present.plan->stages : common_stages(facts);
   for (const auto& [name, member] : facts.members) {
     if (member.is_reporting && !member.has_left) add(name, 0);

@@ -16,12 +16,13 @@ constexpr Duration kEndsPauseMin = std::chrono::milliseconds(500);
 constexpr Duration kEndsPauseMax = std::chrono::seconds(16);
 constexpr Duration kConfirmationWait = std::chrono::seconds(2);
 
-// Those that have shut down would not count. They may never return, so waiting for them is not enough.
+// Those that have shut down would not count. They may never return, so waiting for them is not enough. To a node
+// that has joined since, they are suspects.
 void add_members_missed_for_share(const Facts& facts, const Verdict& verdict, std::set<std::string>& names) {
   if (!verdict.lacks_members()) return;
   for (const auto* members : {&verdict.queue.counted, &verdict.queue.steady}) {
     std::ranges::copy_if(*members, std::inserter(names, names.end()),
-                         [&](const std::string& name) { return !facts.member(name).may_be_up(); });
+                         [&](const std::string& name) { return !facts.member(name).is_up(); });
   }
 }
 

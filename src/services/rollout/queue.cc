@@ -4,7 +4,6 @@
 #include <array>
 #include <iterator>
 #include <set>
-#include <span>
 
 #include "services/rollout/stages.h"
 
@@ -192,10 +191,6 @@ bool have_share(const std::vector<std::string>& names, const Facts& facts) {
 std::uint32_t Queue::stage_at(std::size_t place) const {
   const auto earlier = static_cast<std::size_t>(std::ranges::upper_bound(ends, place) - ends.begin());
   return static_cast<std::uint32_t>(std::min(earlier + 1, ends.size()));
-}
-
-bool Queue::is_open_to(const std::string& name) const {
-  return !order.empty() && std::ranges::contains(std::span(order).first(open()), name);
 }
 
 bool has_ever_passed(const Participant& member, const Run& run) {

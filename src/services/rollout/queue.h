@@ -3,6 +3,7 @@
 #pragma once
 
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -49,7 +50,10 @@ struct Queue {
   std::size_t open() const {
     return ends[stage() - 1] - (passed == 0 || is_in_last_stage() ? 0 : passed_earlier.size());
   }
-  bool is_open_to(const std::string& name) const;
+  // Those members.
+  std::span<const std::string> head() const { return std::span(order).first(order.empty() ? 0 : open()); }
+  // The same without those that wait for a group.
+  std::set<std::string> members_with_turn(const Facts& facts) const { return groups.admitted(facts, head()); }
   // The share: half of the members.
   std::size_t needed() const { return counted.empty() ? 1 : (counted.size() + 1) / 2; }
   // Whether these are half of the members, if `ended` further ones that have passed are added to both.

@@ -276,6 +276,16 @@ TEST_F(RolloutRoster, a_member_asks_for_those_that_do_not_confirm_its_turn_altho
   EXPECT_EQ(facts.member("n2").presence, Presence::departed);
 }
 
+TEST_F(RolloutRoster, a_node_asks_for_suspects_that_it_needs_for_the_half) {
+  facts.present.plan = Plan{.version = "new", .stages = "1", .order = {"n2"}};
+  add(2);
+  report("n2", 7);
+  hear(table::SuspectClaim{"n2", Incarnation{1}, "n3"});
+  roster.refresh(context(), facts);
+  EXPECT_EQ(facts.member("n2").presence, Presence::unsure);
+  EXPECT_TRUE(silent_members(context(), facts, judge(facts)).contains("n2"));
+}
+
 TEST_F(RolloutRoster, a_late_member_asks_for_a_suspect_that_is_in_its_queue) {
   facts.present = facts.good;
   add(2);

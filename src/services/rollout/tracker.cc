@@ -413,7 +413,8 @@ void Tracker::set_lacks_own_result(const Context& context, bool lacks_it) {
 }
 
 void Tracker::on_barred_report(const Context& context, const std::string& member, const Report& report) {
-  const bool has_turn = report.trial == facts_.present.trial() && verdicts_.present.queue.is_open_to(member);
+  const bool has_turn =
+      report.trial == facts_.present.trial() && std::ranges::contains(verdicts_.present.queue.head(), member);
   if (const auto found = facts_.members.find(member); found != facts_.members.end())
     believe_barred_report(found->second, report, has_turn);
   on_report(context, member, std::nullopt);

@@ -84,11 +84,6 @@ Wait wait_for_any_member(const JudgedRun& judged) {
       Cause::too_few_members};
 }
 
-// Those that may have begun.
-std::span<const std::string> members_with_turn(const Queue& queue) {
-  return std::span(queue.order).first(queue.open());
-}
-
 // It holds a turn that it cannot use.
 std::optional<Wait> wait_for_hindered_member(const JudgedRun& judged, const std::string& name) {
   const Participant& member = judged.facts.member(name);
@@ -141,9 +136,11 @@ StageMembers sort_stage_members(const JudgedRun& judged) {
     const bool is_stopped = member.presence == Presence::stopped && member.phase_in(judged.trial) == Phase::waiting;
     (member.has_departed() ? members.departed : is_stopped ? members.stopped : members.away).push_back(name);
   };
-  for (const std::string& name : members_with_turn(queue)) {
+  const std::set<std::string> with_turn = queue.members_with_turn(judged.facts);
+  for (const std::string& name : queue.head()) {
     const Participant& member = judged.facts.member(name);
     const Phase phase = member.phase_in(judged.trial);
+    if (member.is_up() && phase == Phase::waiting && !with_turn.contains(name)) continue;  // its group goes first
     members.quiet_for = std::min(members.quiet_for, member.is_up() ? member.phase_age : member.absent_for);
     if (!member.is_up()) {
       add_absent(name);
@@ -232,7 +229,7 @@ Wait wait_for_share(const JudgedRun& judged) {
 
 // The first rule that fits decides.
 Wait wait_in_stage(const JudgedRun& judged, bool is_record_due) {
-  for (const std::string& name : members_with_turn(judged.queue)) {
+  for (const std::string& name : judged.queue.head()) {
     if (auto wait = wait_for_hindered_member(judged, name)) return *std::move(wait);
   }
   const StageMembers members = sort_stage_members(judged);

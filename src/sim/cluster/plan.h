@@ -55,7 +55,7 @@ struct ClusterPlan {
   bool boot_scripts = false;      // machines with files run `--once --last-good` before their sync
   bool one_deployer = false;      // with limited roles: only the first node may write versions and their records
   Duration rollout_soak = std::chrono::seconds(3);
-  Duration rollout_max{};  // a good version must pass its stages within this time; zero: after the faults
+  Duration rollout_max{};  // a good version must pass within this time, and not stay blocked; zero: no limit
 };
 bool has_data_dirs(const ClusterPlan& plan);
 bool has_fault(const ClusterPlan& plan, Fault::What what);

@@ -207,11 +207,19 @@ void RolloutPromises::check_halt(Place place, const Rollout& rollout) {
 
 // A real autoscaler never stops, so it is not enough that a rollout ends after the last replacement.
 void RolloutPromises::check_pace(Place place, const Rollout& rollout) {
+  // An agent that has just joined must first ask the others who has shut down.
+  constexpr Duration kBlockedMax = std::chrono::seconds(10);
   const Duration limit = agents_.plan().rollout_max;
+  if (limit == Duration{} || !versions_.at(rollout.version).is_flawless()) return;
   History& history = histories_[rollout.version];
-  if (limit == Duration{} || history.is_done || !versions_.at(rollout.version).is_flawless()) return;
-  if (agents_.clock() > history.written_at + limit && !std::exchange(history.is_overdue, true))
-    agents_.found(place, "a good version passes its stages while machines are replaced", rollout.line());
+  const Duration now = agents_.clock();
+  std::optional<Duration>& blocked_since = machines_[place].blocked_since;
+  const bool is_blocked = rollout.state == Rollout::State::blocked && rollout.cause != Rollout::Cause::incomplete;
+  blocked_since = is_blocked ? std::optional(blocked_since.value_or(now)) : std::nullopt;
+  const bool is_overdue = !history.is_done && now > history.written_at + limit;
+  const bool stays_blocked = blocked_since && now > *blocked_since + kBlockedMax;
+  if ((is_overdue || stays_blocked) && !std::exchange(history.is_held_up, true))
+    agents_.found(place, "replaced machines do not hold up a good version", rollout.line());
 }
 
 void RolloutPromises::check_success(Place place, const Rollout& rollout) {

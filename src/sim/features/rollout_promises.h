@@ -75,7 +75,7 @@ class RolloutPromises {
     std::set<Place> ran{};
     Duration written_at{};
     bool is_done = false;
-    bool is_overdue = false;
+    bool is_held_up = false;  // that is reported only once
     bool has_orders = false;
     bool is_first = false;      // of a cluster, so it has a single stage
     std::set<Place> at_once{};  // the machines of that stage
@@ -88,6 +88,7 @@ class RolloutPromises {
     std::string version{};
     Duration since{};
     Duration up_since = Duration::max();
+    std::optional<Duration> blocked_since{};  // by the status of its agent
     std::set<std::string> printed_halts{};
     std::set<std::string> printed_good{};
     bool has_lost_disk = false;  // and has heard of no good version since
