@@ -67,6 +67,18 @@ TEST_F(RolloutWithReplacements, members_that_may_have_begun_keep_their_places) {
   EXPECT_EQ(order(), "bcdgfe");
 }
 
+TEST_F(RolloutWithReplacements, new_machines_come_first_after_a_return_to_the_first_stage) {
+  pass("abc");
+  add_machine("g");
+  end_and_revise("abc");
+  end_and_revise("");
+  add_machine("h");
+  end_and_revise("d");
+  EXPECT_EQ(order(), "hgfe");
+  set("e", Presence::down, 1min);
+  EXPECT_EQ(revise_plan(facts).order.back(), "e") << "it may have begun in the last stage";
+}
+
 TEST_F(RolloutWithReplacements, each_zone_keeps_its_share_of_the_stages) {
   add_machine("g");
   for (const char* name : {"b", "c", "d"}) facts.members.at(name).zone = "east";

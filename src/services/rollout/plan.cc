@@ -123,16 +123,26 @@ class Revision {
     };
     if (plan_.last_ended_start == 0 || plan_.order == before.order) return;
     if (std::ranges::none_of(plan_.order, is_new_machine)) return;
-    // Those that may have begun keep their places, so that their silence is never taken for an absence.
-    const std::size_t had_turn = std::max(
-        {queue_.open(), queue_.begun, places_once_open(queue_.ever_passed()), std::size_t{before.invited}});
-    std::set<std::string> fixed = facts_.present.orders.skipped;
-    fixed.insert_range(std::span(queue_.order).first(std::min(had_turn, queue_.order.size())));
+    std::set<std::string> fixed = queue_.members_with_turn(facts_);
+    fixed.insert_range(facts_.present.orders.skipped);
     const auto movable = std::ranges::stable_partition(plan_.order, [&](const std::string& name) {
       return fixed.contains(name) || has_begun(facts_.member(name).phase_in(trial_));
     });
     std::ranges::move(in_order_of_life_left({movable.begin(), movable.end()}, facts_, plan_.last_ended_start),
                       movable.begin());
+    keep_moved_members_invited(fixed);
+  }
+
+  // A member that once had a turn may have begun unheard, so its silence must never be taken for an absence.
+  void keep_moved_members_invited(const std::set<std::string>& fixed) {
+    const std::size_t once_open =
+        std::max<std::size_t>(places_once_open(queue_.ever_passed()), facts_.present.plan.value().invited);
+    const std::set<std::string> had_turn(std::from_range,
+                                         std::span(queue_.order).first(std::min(once_open, queue_.order.size())));
+    for (std::size_t place = plan_.invited; place < plan_.order.size(); ++place) {
+      const std::string& name = plan_.order[place];
+      if (had_turn.contains(name) && !fixed.contains(name)) plan_.invited = static_cast<std::uint32_t>(place + 1);
+    }
   }
 
   // Without its report, this node cannot tell whether the member had begun, so it gives it the time to go back.
