@@ -69,8 +69,10 @@ std::string success_text(const api::Rollout& rollout) {
   const auto is_soaking = [](const api::RolloutMember& member) {
     return is_in_state(member, MemberState::soaking);
   };
+  const bool has_remark = is_in_state(rollout, Rollout::State::done) && !rollout.now.reason.empty();
+  const std::string warning = has_remark ? "warning: " + printable(rollout.now.reason) + "\n" : "";
   const std::size_t applied = members_with_good(rollout).size() - excluded.size();
-  return "done: " + counted(applied, "member has", "members have") + " applied it\n" +
+  return "done: " + counted(applied, "member has", "members have") + " applied it\n" + warning +
          remark("its changes are not for these (--tag)", excluded) +
          remark("these took it without a turn, and halt it if they fail during their soak",
                 members_with(rollout, is_soaking));

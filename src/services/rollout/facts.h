@@ -117,6 +117,7 @@ struct Facts {
   bool has_other_run = false;         // the history has one besides the present one, even if it never ended
   Duration version_age{};
   Duration written_ago{};          // by wall clocks, so it may only make a decision more careful
+  WallTime wall_time{};            // now; the same holds for this
   std::string writer{};            // of the latest value
   bool may_predate_start = false;  // the latest value may have been written before this node started
   bool sees_writer = true;

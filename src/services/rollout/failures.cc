@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 
 #include "base/listed.h"
 #include "services/rollout/plan.h"
@@ -78,6 +79,11 @@ std::set<std::string> members_lost_by_others(const JudgedRun& judged) {
   return names;
 }
 
+std::string names_in_reason(const std::vector<std::string>& names) {
+  constexpr std::size_t kNamedMax = 5;
+  return names.size() > kNamedMax ? base::listed(names, kNamedMax) : base::in_words(names);
+}
+
 // It says only what this node has seen, because the operator looks for the cause there.
 std::string how_it_fell_silent(const Participant& member) {
   const std::string when = " after it had begun to apply the version";
@@ -120,12 +126,20 @@ std::optional<End> find_lost_member(const JudgedRun& judged) {
 }
 
 std::optional<End> find_repeated_shutdown(const JudgedRun& judged) {
-  const std::size_t count = judged.run.plan.value().interrupted.size();
-  if (count == 0 || count <= shutdowns_allowed(judged.facts, judged.queue)) return std::nullopt;
+  const Plan& plan = judged.run.plan.value();
+  std::size_t count = plan.interrupted.size();
+  if (count == 0 || count <= shutdowns_allowed(judged.facts, judged.queue)) {
+    // A group that has not passed is still in its first stage, whatever the stage of the rollout is.
+    if (plan.interrupted_groups.empty()) return std::nullopt;
+    count = std::ranges::max(plan.interrupted_groups | std::views::values);
+    if (count <= stages_of_shutdowns_allowed(judged.facts) * judged.queue.ends.front()) return std::nullopt;
+  }
   return halt_by(judged, "",
-                 std::to_string(count) +
-                     " members have shut down while they tried the version; unless it is the cause, machines end "
-                     "before a soak is over");
+                 std::to_string(count) + " members have shut down while they tried the version; " +
+                     (plan.ended_unhealthy.empty()
+                          ? "unless it is the cause, machines end before a soak is over"
+                          : names_in_reason({plan.ended_unhealthy.begin(), plan.ended_unhealthy.end()}) +
+                                " had turned unhealthy with it"));
 }
 
 bool awaits_calm(const JudgedRun& judged) {
@@ -147,13 +161,12 @@ std::optional<End> find_unhealthy_majority(const JudgedRun& judged, const Plan& 
     return judged.facts.member(name).phase_in(judged.trial) != Phase::passed;
   });
   const std::size_t passed = judged.queue.ever_passed();
-  if (names.size() <= passed) return std::nullopt;
-  constexpr std::size_t kNamedMax = 5;
-  const std::string who = names.size() > kNamedMax ? base::listed(names, kNamedMax) : base::in_words(names);
+  if (names.empty() || (names.size() <= passed && revised.unhealthy_groups.empty())) return std::nullopt;
+  const std::string proof = names.size() > passed ? "it has passed on only " + std::to_string(passed)
+                                                  : "one of its changes has passed on no member that gets it";
   return halt_by(judged, "",
-                 who + " turned unhealthy with the version before a shutdown or a skip; it has passed on only " +
-                     std::to_string(passed) +
-                     ", and a `resume` would continue without those that are away or skipped");
+                 names_in_reason(names) + " turned unhealthy with the version before a shutdown or a skip; " +
+                     proof + ", and a `resume` would continue without those that are away or skipped");
 }
 
 }  // namespace hearsay::services::rollout

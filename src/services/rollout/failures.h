@@ -20,7 +20,7 @@ bool awaits_calm(const JudgedRun& judged);
 bool has_shutdown_in_trial_within(const JudgedRun& judged, Duration time);
 // An autoscaler ends unhealthy machines in order, and may do so before their time to recover is over. A scale-in
 // can hit a few in that time, too. So they do not halt the version, but still count towards the share that must
-// pass. As after a failure, a skip alone does not change that.
+// pass, and a group needs a member that has passed. As after a failure, a skip alone does not change that.
 // REQUIRES: all members of the queue have passed.
 std::optional<End> find_unhealthy_majority(const JudgedRun& judged, const Plan& revised);
 

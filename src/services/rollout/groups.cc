@@ -6,6 +6,12 @@
 #include "services/rollout/stages.h"
 
 namespace hearsay::services::rollout {
+namespace {
+
+// Keeps the plan within the size of a value.
+constexpr std::size_t kGroupsNotedMax = 1000;
+
+}  // namespace
 
 std::set<std::string> group_ids(const std::string& version, const std::vector<std::string>& names) {
   std::set<std::string> ids;
@@ -32,15 +38,17 @@ Groups::Groups(const Facts& facts, const Run& run, const std::vector<std::string
         ++counts[group].passed;
     }
   }
+  if (follows_plan) proven_ = run.plan.value().proven_groups;
   for (const auto& [group, count] : counts) {
-    if (follows_plan && run.plan.value().proven_groups.contains(group)) continue;
     const std::size_t first_stage = stage_ends(stages, count.members).front();
-    if (count.passed < first_stage) first_stage_of_unproven_.emplace(group, first_stage);
+    if (count.passed >= first_stage) proven_.insert(group);
+    if (!proven_.contains(group)) first_stage_of_unproven_.emplace(group, first_stage);
   }
 }
 
 bool Groups::are_proven(const Participant& member) const {
-  return std::ranges::all_of(member.report.groups, [this](const std::string& group) { return is_proven(group); });
+  return std::ranges::none_of(
+      member.report.groups, [this](const std::string& group) { return first_stage_of_unproven_.contains(group); });
 }
 
 std::set<std::string> Groups::admitted(const Facts& facts, std::span<const std::string> members) const {
@@ -56,6 +64,39 @@ std::set<std::string> Groups::admitted(const Facts& facts, std::span<const std::
     }
   }
   return names;
+}
+
+void Groups::note_pass(const Participant& member, Plan& plan) const {
+  for (const std::string& group : member.report.groups) {
+    if (proven_.contains(group) && plan.proven_groups.size() < kGroupsNotedMax) plan.proven_groups.insert(group);
+  }
+}
+
+void Groups::note_end(const Facts& facts, const Participant& member, bool was_in_trial, Plan& plan) const {
+  for (const std::string& group : member.report.groups) {
+    const bool has_room = plan.missed_groups.size() < kGroupsNotedMax || plan.missed_groups.contains(group);
+    if (!first_stage_of_unproven_.contains(group) || !has_room) continue;
+    plan.missed_groups[group] = unix_ms_of(facts.wall_time);
+    if (was_in_trial) ++plan.interrupted_groups[group];
+    if (was_in_trial && member.report.has_turned_unhealthy) plan.unhealthy_groups.insert(group);
+  }
+}
+
+void Groups::forget_ends_in_proven_groups(Plan& plan) const {
+  for (const std::string& group : proven_) {
+    plan.missed_groups.erase(group);
+    plan.interrupted_groups.erase(group);
+    plan.unhealthy_groups.erase(group);
+  }
+}
+
+// A wrong clock shortens this wait, or moves it, but cannot make it endless.
+bool awaits_new_group_member(const Plan& plan, const Facts& facts) {
+  constexpr std::uint64_t kWaitMs = kNewGroupMemberWait / std::chrono::milliseconds(1);
+  const auto now = unix_ms_of(facts.wall_time);
+  return std::ranges::any_of(plan.missed_groups, [now](const auto& entry) {
+    return std::max(now, entry.second) - std::min(now, entry.second) < kWaitMs;
+  });
 }
 
 }  // namespace hearsay::services::rollout

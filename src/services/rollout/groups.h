@@ -13,6 +13,9 @@
 
 namespace hearsay::services::rollout {
 
+// A scale-in may end a whole group for good, so the wait for a new member of it is limited.
+inline constexpr Duration kNewGroupMemberWait = std::chrono::minutes(1);
+
 // See Report::groups.
 std::set<std::string> group_ids(const std::string& version, const std::vector<std::string>& names);
 
@@ -25,12 +28,22 @@ class Groups {
   bool are_all_proven() const { return first_stage_of_unproven_.empty(); }
   // Whether each group of this member has passed its first stage.
   bool are_proven(const Participant& member) const;
-  bool is_proven(const std::string& group) const { return !first_stage_of_unproven_.contains(group); }
   // Those of these members that no group holds back, if they take their turns in this order.
   std::set<std::string> admitted(const Facts& facts, std::span<const std::string> members) const;
 
+  // These change a revised plan. The first is for a member that loses its place after it has passed, and the second
+  // for one that ends in order before that.
+  void note_pass(const Participant& member, Plan& plan) const;
+  void note_end(const Facts& facts, const Participant& member, bool was_in_trial, Plan& plan) const;
+  void forget_ends_in_proven_groups(Plan& plan) const;
+
  private:
+  std::set<std::string> proven_;
   std::map<std::string, std::size_t> first_stage_of_unproven_;  // its size
 };
+
+// Whether a group that has not passed has just lost a member. The rollout then waits for a new machine, which could
+// otherwise get the change as the last good version although no member has tried it.
+bool awaits_new_group_member(const Plan& plan, const Facts& facts);
 
 }  // namespace hearsay::services::rollout

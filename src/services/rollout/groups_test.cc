@@ -60,6 +60,76 @@ TEST_F(RolloutGroups, a_group_stays_proven_when_its_first_member_has_ended) {
   EXPECT_EQ(allowed(), "bcdef");
 }
 
+// The members e and f are a group, and all others have passed.
+class RolloutWithEndingGroup : public RolloutGroups {
+ protected:
+  RolloutWithEndingGroup() {
+    facts.wall_time = WallTime(1000h);
+    add_to_group("ef", "db");
+    set("abcd", Phase::passed);
+  }
+  void end(const std::string& name) {
+    set(name, Presence::departed, kAbsentWait);
+    revise();
+    facts.members.erase(name);
+  }
+  void add_machine(const std::string& name) {
+    facts.members[name] = idle;
+    add_to_group(name, "db");
+    revise();
+  }
+  void revise() { facts.present.plan = decode<Plan>(encode(revise_plan(facts))); }
+
+  const Participant idle = facts.members.at("a");
+};
+
+TEST_F(RolloutWithEndingGroup, a_new_machine_tries_the_change_before_the_version_is_done) {
+  end("e");
+  end("f");
+  EXPECT_EQ(verdict().due, Verdict::Due::nothing);
+  EXPECT_TRUE(verdict().rollout.reason.ends_with("so it waits up to 1m for a new one"));
+  add_machine("g");
+  set("g", Phase::passed);
+  revise();
+  EXPECT_EQ(verdict().due, Verdict::Due::good);
+  finish("abcdg");
+  EXPECT_EQ(verdict().rollout.line(), "done");
+}
+
+TEST_F(RolloutWithEndingGroup, a_group_that_stays_away_blocks_nothing_but_the_result_says_so) {
+  end("e");
+  end("f");
+  for (const Duration clock_change : {Duration(kNewGroupMemberWait), Duration(-1h)}) {
+    facts.wall_time += clock_change;
+    EXPECT_EQ(verdict().due, Verdict::Due::good);
+  }
+  finish("abcd");
+  EXPECT_TRUE(verdict().rollout.line().starts_with("done: one of its changes has not passed a stage"));
+}
+
+TEST_F(RolloutWithEndingGroup, a_change_that_has_only_turned_members_unhealthy_halts_the_version) {
+  set("e", Phase::soaking);
+  facts.members.at("e").report.has_turned_unhealthy = true;
+  end("e");
+  end("f");
+  facts.wall_time += kNewGroupMemberWait;
+  EXPECT_TRUE(
+      verdict().failure.failure.starts_with("e turned unhealthy with the version before a shutdown or a skip; one "
+                                            "of its changes has passed on no member"));
+}
+
+TEST_F(RolloutWithEndingGroup, a_change_that_shuts_down_one_member_after_another_is_halted_in_the_last_stage_too) {
+  for (const char* name : {"e", "f"}) {
+    set(name, Phase::soaking);
+    end(name);
+    EXPECT_NE(verdict().due, Verdict::Due::halt);
+  }
+  add_machine("g");
+  set("g", Phase::soaking);
+  end("g");
+  EXPECT_TRUE(verdict().failure.failure.starts_with("3 members have shut down"));
+}
+
 TEST_F(RolloutGroups, late_members_have_them_too) {
   facts.present.plan->stages = "1";
   add_to_group("ef", "db");

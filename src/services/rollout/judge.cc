@@ -126,7 +126,7 @@ class Judge {
     if (queue_.passed == queue_.order.size()) {
       out_.stages = 0;
       const std::optional<Wait> wait = wait_at_end(judged_);
-      return wait ? show(*wait) : say(State::done, "");
+      return wait ? show(*wait) : say(State::done, remark_on_result(run_));
     }
     is_isolated() ? show(wait_for_fleet(facts_)) : give_turns();
     const bool are_all_excluded =
@@ -138,7 +138,10 @@ class Judge {
   void follow_plan() {
     const Plan revised = revise_plan(facts_, queue_);
     if (revised != run_.plan) verdict_.due = Due::plan;
-    if (!have_enough_passed(revised)) return give_turns();
+    // The stored plan must say which groups have not passed, because the result names that.
+    const bool are_groups_settled =
+        revised.missed_groups == run_.plan.value().missed_groups && !awaits_new_group_member(revised, facts_);
+    if (!have_enough_passed(revised) || !are_groups_settled) return give_turns();
     if (const auto failure = find_unhealthy_majority(judged_, revised)) return halt(*failure);
     out_.stage = out_.stages;
     verdict_.due = Due::good;

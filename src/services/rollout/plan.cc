@@ -56,6 +56,7 @@ class Revision {
     maybe_order_by_life_left();
     stop_counting_the_departed();
     forget_outdated_ends();
+    queue_.groups.forget_ends_in_proven_groups(plan_);
     // Only when it matters or costs no further write, because a rollout is blocked while nobody can revise its
     // plan.
     const bool matters = queue_.were_all_away || queue_.reachable == 0;
@@ -91,7 +92,10 @@ class Revision {
       const std::string& name = queue_.order[place];
       dropped.insert(name);
       const Participant& member = facts_.member(name);
-      if (has_ever_passed(member, facts_.present)) note_pass(name);
+      if (has_ever_passed(member, facts_.present)) {
+        plan_.passed_earlier.insert(name);
+        queue_.groups.note_pass(member, plan_);
+      }
       // Without those that have passed, the rollout may return to the first stage.
       if (member.report.passed == plan_.version || place < queue_.passed || has_departed_unseen(name))
         invited =
@@ -102,14 +106,6 @@ class Revision {
     if (!dropped.empty()) plan_.largest_stage = static_cast<std::uint32_t>(largest_stage_reached(facts_, queue_));
     std::erase_if(plan_.order, [&](const std::string& name) { return dropped.contains(name); });
     for (const std::string& name : dropped) plan_.started.erase(name);
-  }
-
-  void note_pass(const std::string& name) {
-    plan_.passed_earlier.insert(name);
-    for (const std::string& group : facts_.member(name).report.groups) {
-      if (queue_.groups.is_proven(group) && plan_.proven_groups.size() < kStartsNotedMax)
-        plan_.proven_groups.insert(group);
-    }
   }
 
   // Once a machine has ended and another has come, the fleet may be being replaced. The usual order would then give
@@ -164,9 +160,9 @@ class Revision {
       if (is_going_back && member.absent_for < kAbsentWait) return false;
       // An announcement harms no machine, and a member that is only barred keeps running.
       const bool was_trying = is_unfinished && (is_trying(phase) || (member.end && member.end->was_trying));
-      if ((was_trying && (!member.is_barred || member.has_said_farewell)) || was_interrupted)
-        note_interruption(name);
-      if (!member.is_barred) plan_.last_ended_start = member.report.first_start();
+      const bool has_machine_ended = !member.is_barred || member.has_said_farewell;
+      if ((was_trying && has_machine_ended) || was_interrupted) note_interruption(name);
+      if (has_machine_ended) note_orderly_end(name);
       plan_.gone.insert(name);
       return true;
     }
@@ -181,8 +177,20 @@ class Revision {
         member.presence == Presence::stopped || (member.is_silent() && cannot_have_begun(member, place));
     if (is_absent) plan_.absent.insert(name);
     if (is_absent && was_interrupted) note_interruption(name);
-    if (member.presence == Presence::stopped) plan_.last_ended_start = member.report.first_start();
+    if (member.presence == Presence::stopped) note_orderly_end(name);
     return is_absent;
+  }
+
+  // REQUIRES: note_interruption() was called, if it applies.
+  void note_orderly_end(const std::string& name) {
+    const Participant& member = facts_.member(name);
+    plan_.last_ended_start = member.report.first_start();
+    const auto is_interrupted_in = [&](const Plan& plan) {
+      return plan.interrupted.contains(name) || plan.interrupted_last.contains(name);
+    };
+    // One that returns and ends again counts once.
+    const bool was_in_trial = is_interrupted_in(plan_) && !is_interrupted_in(facts_.present.plan.value());
+    if (!has_ever_passed(member, facts_.present)) queue_.groups.note_end(facts_, member, was_in_trial, plan_);
   }
 
   // In the last stage, no further member gets the version in its place, and a scale-in may hit all at once.
@@ -274,7 +282,8 @@ class Revision {
 
   void add_outsiders() {
     // If they could always join the last stage, steady growth would never let it end.
-    const bool has_room = !queue_.is_in_last_stage() || !would_queue_suffice();
+    const bool has_room =
+        !queue_.is_in_last_stage() || !would_queue_suffice() || awaits_new_group_member(plan_, facts_);
     const std::set<std::string> placed(plan_.order.begin(), plan_.order.end());
     for (const std::string& name : queue_.counted) {
       if (placed.contains(name)) continue;
@@ -393,7 +402,7 @@ Plan plan_with_ends(const Facts& facts, const EndsByName& ends) {
 
 // Two stages' worth may be bad luck. A scale-in or a rolling restart hits more, but it also ends members that never
 // had the version. So each eighth of the fleet that has ended like that allows another stage's worth.
-std::size_t shutdowns_allowed(const Facts& facts, const Queue& queue) {
+std::size_t stages_of_shutdowns_allowed(const Facts& facts) {
   const Plan& plan = facts.present.plan.value();
   std::set<std::string> fleet = plan.gone;
   fleet.insert(plan.order.begin(), plan.order.end());
@@ -410,7 +419,11 @@ std::size_t shutdowns_allowed(const Facts& facts, const Queue& queue) {
   };
   const auto ended = static_cast<std::size_t>(std::ranges::count_if(fleet, has_ended_otherwise));
   const std::size_t eighths = fleet.empty() ? 0 : 8 * ended / fleet.size();
-  return (2 + eighths) * largest_stage_reached(facts, queue);
+  return 2 + eighths;
+}
+
+std::size_t shutdowns_allowed(const Facts& facts, const Queue& queue) {
+  return stages_of_shutdowns_allowed(facts) * largest_stage_reached(facts, queue);
 }
 
 Plan revise_plan(const Facts& facts, const Queue& queue) { return Revision(facts, queue).make(); }

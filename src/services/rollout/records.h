@@ -1,6 +1,7 @@
 // What members write about a rollout, as lines of "field value" (docs/protocol/rollouts.md).
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -17,6 +18,12 @@ inline constexpr std::size_t kReasonBytesMax = 400;
 std::string id_of(std::initializer_list<std::string_view> texts);
 // The same of keys and their values; empty: there are none.
 std::string version_of(const std::map<std::string, std::string>& values);
+
+// As records have it.
+inline std::uint64_t unix_ms_of(WallTime time) {
+  return static_cast<std::uint64_t>(
+      std::max<std::int64_t>(time.time_since_epoch() / std::chrono::milliseconds(1), 0));
+}
 
 inline std::string report_key(const std::string& prefix) {
   return std::string(kRolloutReportPrefix) + id_of({prefix});
@@ -193,6 +200,11 @@ struct Plan {
   std::set<std::string> passed_earlier{};
   // Report::groups whose first stage had passed when one of their members lost its place.
   std::set<std::string> proven_groups{};
+  // The other groups that have lost a member by an orderly end: the Unix time of the last such end in milliseconds,
+  // how many of those members were in their trial, and whether one had turned unhealthy.
+  std::map<std::string, std::uint64_t> missed_groups{};
+  std::map<std::string, std::uint64_t> interrupted_groups{};
+  std::set<std::string> unhealthy_groups{};
   // Report::first_start() of the last member that has lost its place by an orderly end (turn_order.h). 0: none has.
   std::uint64_t last_ended_start = 0;
   bool operator==(const Plan&) const = default;
@@ -217,6 +229,9 @@ struct Plan {
     field("ended_unhealthy", ended_unhealthy);
     field("passed_earlier", passed_earlier);
     field("proven_group", proven_groups);
+    field("missed_group", missed_groups);
+    field("interrupted_group", interrupted_groups);
+    field("unhealthy_group", unhealthy_groups);
     field("last_ended_start", last_ended_start);
   }
 };

@@ -101,12 +101,11 @@ void Session::judge_crash(const Input& in) {
 // A counter alone would begin again on an empty disk, and a clock alone may be set back. A container
 // may be replaced within a second.
 void Session::on_start(WallTime now) {
-  const auto unix_ms = std::max<std::int64_t>(now.time_since_epoch() / std::chrono::milliseconds(1), 0);
   running_since_ = kNever;
   was_ever_healthy_ = false;
   orderly_run_before_ = report_.has_ended ? report_.started : 0;
   report_.resumed_from = report_.first_start();
-  report_.started = std::max(report_.started + 1, static_cast<std::uint64_t>(unix_ms));
+  report_.started = std::max(report_.started + 1, unix_ms_of(now));
 }
 
 void Session::on_heartbeat(Time now) {

@@ -135,6 +135,7 @@ void Tracker::read_values(const Context& context) {
   facts_.writer = written_.writer;
   facts_.version_age = now - version_since_;
   facts_.written_ago = age_of(context, written_.written());
+  facts_.wall_time = context.now.wall;
   facts_.may_predate_start = is_date_in_doubt_ || facts_.written_ago > uptime_of(context);
   facts_.records_age = now - records_since_;
   facts_.blocked_by = limit_error_.empty() ? Rollout::Cause::none : Rollout::Cause::too_large;

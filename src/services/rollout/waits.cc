@@ -175,6 +175,13 @@ Wait wait_for_silent_members(const JudgedRun& judged, const StageMembers& member
           Cause::member_silent};
 }
 
+Wait wait_for_further_members(const JudgedRun& judged) {
+  if (judged.is_late || !awaits_new_group_member(judged.run.plan.value(), judged.facts))
+    return {"further members are being added to the plan"};
+  return {"the members that get one of its changes have ended before it had passed, so it waits up to " +
+          base::duration_text(kNewGroupMemberWait) + " for a new one"};
+}
+
 // An agent that has left, and starts without `join`, takes the running members for down.
 bool may_be_outside_cluster(const Facts& facts) {
   const bool has_met_nobody = facts.is_alone && facts.may_predate_start && !facts.has_saved_list;
@@ -248,7 +255,7 @@ Wait wait_in_stage(const JudgedRun& judged, bool is_record_due) {
             " left or shut down; the others continue in a few seconds"};
   if (members.away.empty() && !members.stopped.empty())
     return {some_of(members.stopped, " has", " have") + " no sync running; the others continue in a few seconds"};
-  if (members.away.empty() && members.waiting.empty()) return {"further members are being added to the plan"};
+  if (members.away.empty() && members.waiting.empty()) return wait_for_further_members(judged);
   return wait_for_silent_members(judged, members, is_record_due);
 }
 
@@ -260,6 +267,11 @@ std::optional<Wait> wait_at_end(const JudgedRun& judged) {
       return Wait{name + " cannot take this version: " + member.report.note, Cause::member_stuck};
   }
   return std::nullopt;
+}
+
+std::string remark_on_result(const Run& run) {
+  if (!run.plan || run.plan->missed_groups.empty()) return "";
+  return "one of its changes has not passed a stage, because all members that get it had ended";
 }
 
 std::string further_advice(const JudgedRun& judged, Cause cause) {

@@ -20,6 +20,8 @@ Wait wait_for_share(const JudgedRun& judged);
 Wait wait_in_stage(const JudgedRun& judged, bool is_record_due);
 // After the last turn, for a member that cannot take the version. None: the rollout is done.
 std::optional<Wait> wait_at_end(const JudgedRun& judged);
+// What the operator must know about a run that is done. Empty: nothing.
+std::string remark_on_result(const Run& run);
 // What to add to the reason of a rollout that is blocked by this cause.
 std::string further_advice(const JudgedRun& judged, Rollout::Cause cause);
 
