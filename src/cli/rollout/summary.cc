@@ -140,7 +140,8 @@ std::string rollout_result(const api::Rollout& rollout) {
   if (is_after_stages(rollout))
     return have + " this version\n" + remark("without it", members_lacking_good(rollout));
   const auto spared = members_with(rollout, [&](const auto& member) {
-    return member.stage > rollout.now.stage && !member.tried && !is_left_out(member);
+    const bool comes_later = member.stage == 0 || member.stage > rollout.now.stage;
+    return comes_later && !member.tried && !is_left_out(member);
   });
   const auto ahead =
       members_with(rollout, [&](const auto& member) { return member.stage > rollout.now.stage && member.tried; });
@@ -149,7 +150,7 @@ std::string rollout_result(const api::Rollout& rollout) {
                                 ? "; " + std::to_string(spared.size()) + " of later stages did not get this one"
                                 : "";
   return have + " the version before" + later + "\n" +
-         (has_later_stages ? remark("these of later stages had got it before it was stopped", ahead) : "") +
+         (has_later_stages ? remark("later stages had already begun, so these have had it, too", ahead) : "") +
          remark("not back yet", members_not_back(rollout));
 }
 

@@ -20,9 +20,12 @@ bool may_have_passed(const JudgedRun& judged, const Participant& member) {
          (has_gone_back && report.interruptions == 0);
 }
 
-// By the plan, because the queue loses its order as soon as the first members have gone back. But the member may
-// have begun by another edition of the plan, or without one, so only those before it count that have had a turn.
+// If the member has not reported it, it is found by the plan, because the queue loses its order as soon as the
+// first members have gone back. But the member may have begun by another edition of the plan, or without one, so
+// only those before it count that have had a turn.
 std::uint32_t stage_of(const JudgedRun& judged, const std::string& name) {
+  if (const std::uint32_t reported = judged.facts.member(name).stage_in(judged.trial); reported != 0)
+    return reported;
   if (!judged.run.plan) return judged.queue.stage();
   if (judged.facts.member(name).report.is_new) return 1;
   const std::set<std::string>& passed_earlier = judged.queue.passed_earlier;

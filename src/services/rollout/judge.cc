@@ -167,7 +167,7 @@ class Judge {
   }
 
   void give_turns() {
-    out_.stage = std::min(queue_.stage(), out_.stages);
+    out_.stage = std::min(stage_under_way(), out_.stages);
     const std::set<std::string> with_turn = queue_.members_with_turn(facts_);
     const bool has_share = queue_.has_share;
     // A member that has begun, and is suspect now, may be dying of the version. One without a report may have died
@@ -191,6 +191,16 @@ class Judge {
     if (!verdict_.is_confirmed && !verdict_.stage_id.empty()) list_missing_confirmations();
     verdict_.has_nobody_to_try = queue_.counted.empty();
     show(has_share ? wait_in_stage(judged_, verdict_.due != Due::nothing) : wait_for_share(judged_));
+  }
+
+  // The queue returns to the first stage when all that have passed are gone, even while a later one is being tried.
+  std::uint32_t stage_under_way() const {
+    std::uint32_t stage = queue_.stage();
+    for (const std::string& name : queue_.order) {
+      const Participant& member = facts_.member(name);
+      if (is_trying(member.phase_in(trial_))) stage = std::max(stage, member.stage_in(trial_));
+    }
+    return stage;
   }
 
   // That member follows another edition of the plan. It either withdraws soon, or has died of the version.

@@ -121,6 +121,17 @@ TEST_F(RolloutWithReplacements, a_halt_names_its_stage_after_the_first_member_ha
   EXPECT_EQ(verdict().failure.stage, 2u);
 }
 
+TEST_F(RolloutWithReplacements, the_status_shows_the_stages_in_which_members_have_had_their_turns) {
+  pass("a");
+  set("bc", Phase::soaking);
+  for (const char* name : {"b", "c"}) facts.members.at(name).report.stage = 2;
+  end_and_revise("a");
+  const Rollout status = with_member_rows(facts, verdict());
+  EXPECT_EQ(status.stage, 2u);
+  EXPECT_EQ(status.members.at(0).stage, 2u);
+  EXPECT_EQ(status.members.at(1).stage, 2u);
+}
+
 TEST_F(RolloutWithReplacements, the_result_does_not_wait_for_a_member_that_has_ended_after_passing) {
   pass("abcdef");
   set("a", Presence::departed);

@@ -108,13 +108,19 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
   return row;
 }
 
-// Members may have come or gone since a halt, but their rows must still tell how far the version had got.
-std::uint32_t stage_shown(const Run& run, const Queue& queue, std::size_t place) {
+// Members may have come or gone since a turn or a halt, but their rows must still tell how far the version had got.
+std::uint32_t stage_shown(const Facts& facts, const Queue& queue, std::size_t place) {
+  const Run& run = facts.shown();
   const std::string& name = queue.order[place];
+  const Participant& member = facts.member(name);
+  const bool is_halted_in_stage = run.halt && run.halt->stage != 0;
+  if (is_halted_in_stage && run.halt->member == name) return run.halt->stage;
+  const std::string trial = run.trial();
+  const bool has_had_turn =
+      member.phase_in(trial) != Phase::waiting || (is_halted_in_stage && member.report.tried == run.version);
+  if (has_had_turn && member.stage_in(trial) != 0) return member.stage_in(trial);
   const bool follows_ended_members = queue.passed > 0 && place >= queue.passed;
   const std::uint32_t stage = queue.stage_at(place + (follows_ended_members ? queue.passed_earlier.size() : 0));
-  if (!run.halt || run.halt->stage == 0) return stage;
-  if (run.halt->member == name) return run.halt->stage;
   return was_replaced_before_halt(run, name) && stage > run.halt->stage ? 0 : stage;
 }
 
@@ -160,8 +166,10 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
     if (listed.insert(name).second) rollout.members.push_back(row_of(facts, name, stage, is_for_all));
   };
   for (std::size_t place = 0; rollout.stages > 0 && place < queue.order.size(); ++place)
-    add(queue.order[place], stage_shown(facts.shown(), queue, place));
+    add(queue.order[place], std::min(stage_shown(facts, queue, place), rollout.stages));
   if (verdict.course == Verdict::Course::take_turns) note_waits_for_groups(facts, queue, rollout.members);
+  std::ranges::stable_sort(rollout.members, {},
+                           [](const Rollout::Member& row) { return std::pair(row.stage == 0, row.stage); });
   const std::string stages = facts.present.plan ? facts.present.plan->stages : common_stages(facts);
   for (const auto& [name, member] : facts.members) {
     if (member.is_reporting && !member.has_left) add(name, 0);

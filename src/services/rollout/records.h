@@ -51,6 +51,7 @@ struct Report {
   Phase phase = Phase::waiting;
   std::string note{};
   std::uint32_t format = 0;
+  std::uint32_t stage = 0;         // in which it has last got a turn in this trial; 0: in none
   std::uint32_t turns = 0;         // that it has ever announced
   std::uint64_t started = 0;       // grows with each start of its agent or sync
   std::uint64_t resumed_from = 0;  // the first such start with its disk; 0: that is the present one
@@ -112,6 +113,7 @@ struct Report {
     field("phase", phase);
     field("note", note);
     field("format", format);
+    field("stage", stage);
     field("turns", turns);
     field("started", started);
     field("resumed", resumed_from);

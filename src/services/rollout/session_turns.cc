@@ -59,6 +59,7 @@ void Session::begin_without_turn(const Input& in, const Run& run) {
   move(in, Event::first_boot);
   CHECK(report_.phase == Phase::applying);
   report_.trial = run.trial();
+  report_.stage = 0;
   report_.tried = run.version;
   report_.is_late = report_.is_new = true;
   // If the version kills this member, the others must know that it had begun.
@@ -103,7 +104,7 @@ void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
     }
     move(in, Event::new_trial);
     report_.trial = run.trial();
-    report_.interruptions = 0;
+    report_.stage = report_.interruptions = 0;
     report_.has_turned_unhealthy = false;
   }
   const bool is_late = &run == &in.facts.good;
@@ -153,6 +154,7 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
   const bool stands_aside = is_excluded && &run == &in.facts.present;
   if (!verdict.may_begin.contains(self_) || !is_ready || stands_aside || awaits_calm(in) || awaits_boot(in))
     return move(in, Event::withdrawal);
+  report_.stage = verdict.queue.stage();
   if (report_.phase == Phase::waiting) return move(in, Event::turn);
   if (!verdict.is_confirmed || verdict.unheard.contains(self_) || in.now - since_ < kAnnouncement) return;
   move(in, Event::confirmed);

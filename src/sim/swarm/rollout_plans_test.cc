@@ -182,10 +182,18 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
     expect_to_hold(with_slow_services(with_early_verdicts(with_final_shutdowns(returning_fleet_plan(seed)))), why);
 }
 
+TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
+  constexpr std::pair<std::uint64_t, const char*> kFound[] = {
+      {1302876, "a halt named a later stage, because members without a report were taken to have passed"},
+  };
+  for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
+}
+
 TEST(Swarm, seeds_of_replaced_fleets_that_once_failed_do_not_fail_again) {
   constexpr std::pair<std::uint64_t, const char*> kFound[] = {
       {1300476, "members that had passed were replaced before the next stage was over"},
       {1301482, "each turn went to the oldest machine, which ended before it had begun"},
+      {1302852, "after a return to the first stage, the old machines kept their places"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(with_early_verdicts(replaced_fleet_plan(seed)), why);
 }
