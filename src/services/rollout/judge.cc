@@ -189,6 +189,7 @@ class Judge {
     verdict_.is_confirmed =
         run_.orders.is_at_once || (fits_into_stage && (follows_the_plan || is_stage_confirmed()));
     if (!verdict_.is_confirmed && !verdict_.stage_id.empty()) list_missing_confirmations();
+    verdict_.lacks_share = !has_share && queue_.missed_bystanders.empty();
     verdict_.has_nobody_to_try = queue_.counted.empty();
     show(has_share ? wait_in_stage(judged_, verdict_.due != Due::nothing) : wait_for_share(judged_));
   }

@@ -38,12 +38,13 @@ struct Verdict {
   // The record that the store lacks.
   enum class Due : std::uint8_t { nothing, plan, halt, good };
   Due due = Due::nothing;
-  End failure{};       // for Due::halt
-  std::string lost{};  // a member that this node has seen fall silent during its turn
+  End failure{};             // for Due::halt
+  std::string lost{};        // a member that this node has seen fall silent during its turn
+  bool lacks_share = false;  // even if that is not shown as a block yet
 
   // Unlike a silence, it is certain, so a witness can pass it on.
   bool has_unrecorded_failure() const { return due == Due::halt && !failure.is_by_silence; }
-  bool lacks_members() const { return rollout.cause == Rollout::Cause::too_few_members; }
+  bool lacks_members() const { return lacks_share || rollout.cause == Rollout::Cause::too_few_members; }
   bool may_lack_records() const { return lacks_members() || !queue.missed_bystanders.empty(); }
 };
 

@@ -219,6 +219,16 @@ TEST_F(RolloutWithShutdowns, a_member_that_has_ended_in_order_is_not_said_to_be_
             "it has left or shut down, and has not reported how its trial ended");
 }
 
+TEST_F(RolloutWithShutdowns, syncs_that_stop_just_before_their_agents_do_not_block_the_rollout) {
+  for (const char* name : {"c", "d", "e", "f"}) facts.members.at(name).report.has_ended = true;
+  set("cdef", Presence::stopped, 1s);
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::running);
+  EXPECT_EQ(allowed(), "");
+  EXPECT_TRUE(verdict().lacks_members());
+  set("cdef", Presence::stopped, 5s);
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::too_few_members);
+}
+
 TEST_F(RolloutWithShutdowns, a_result_names_members_that_ended_in_their_trial_even_if_they_are_forgotten) {
   set("abcde", Phase::passed);
   set("f", Phase::soaking);

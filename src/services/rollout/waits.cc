@@ -74,6 +74,21 @@ Wait wait_for_bystanders(const JudgedRun& judged) {
       Cause::too_few_members};
 }
 
+// A machine that shuts down stops its sync before its agent, and is a suspect to a node that joins just then. That
+// needs no operator, because it stops counting in a moment.
+std::optional<Wait> wait_for_ending_members(const Facts& facts, const std::vector<std::string>& needed_among) {
+  constexpr Duration kEndingMax = std::chrono::seconds(5);
+  std::vector<std::string> ending;
+  std::vector<std::string> others;
+  for (const std::string& name : needed_among) {
+    const Participant& member = facts.member(name);
+    const bool may_be_ending = member.presence == Presence::unsure || (!member.is_up() && member.report.has_ended);
+    (may_be_ending && member.absent_for < kEndingMax ? ending : others).push_back(name);
+  }
+  if (ending.empty() || !(others.empty() || have_share(others, facts))) return std::nullopt;
+  return Wait{some_of(ending, " has", " have") + " no present report, and may be starting or shutting down"};
+}
+
 Wait wait_for_any_member(const JudgedRun& judged) {
   if (const auto stranded = stranded_members(judged.facts, judged.queue); !judged.is_late && !stranded.empty())
     return {"only members that were skipped are left (" + base::listed(stranded) +
@@ -220,6 +235,7 @@ Wait wait_for_share(const JudgedRun& judged) {
   if (has_counted_share && !queue.missed_bystanders.empty()) return wait_for_bystanders(judged);
   if (queue.counted.empty()) return wait_for_any_member(judged);
   const std::vector<std::string>& names = has_counted_share ? queue.steady : queue.counted;
+  if (const auto wait = wait_for_ending_members(judged.facts, names)) return *wait;
   const std::size_t needed = std::max((names.size() + 1) / 2, count_up(names, judged.facts) + 1);
   const char* which = !has_counted_share ? " members"
                       : judged.is_late   ? " members that were there during the stages"
