@@ -26,6 +26,7 @@ void believe_barred_report(Participant& member, const Report& told, bool has_tur
   BarredWord& word = member.barred_word;
   const bool has_gone_back = told.has_ended && told.has != told.tried;
   word.ended_run = has_gone_back ? std::optional(told.started) : std::nullopt;
+  word.is_still_trying = told.is_refused && is_trying(told.phase);
   if (!is_watched_in_run(member, told.started) || has_begun(told.phase)) return;
   if (told.phase == Phase::failed) word.failed_in = told.trial;
   if (told.phase == Phase::failed || word.failed_in != told.trial)

@@ -45,6 +45,7 @@ struct BarredWord {
   std::string failed_in{};                   // a trial
   std::string note{};                        // that failure, or why its agent does not confirm a clean rollback
   std::optional<std::uint64_t> ended_run{};  // Report::started of a run whose sync has gone back
+  bool is_still_trying = false;              // says its agent, which has restarted since
 };
 
 struct Participant {

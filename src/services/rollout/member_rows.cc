@@ -149,7 +149,9 @@ std::vector<std::string> members_ended_in_trial(const Facts& facts) {
                                (report.phase == Phase::waiting && report.has.empty());
     const bool has_tried = !run.version.empty() && report.tried == run.version;
     if (member.has_departed() && !member.is_barred && has_tried && is_unfinished) names.insert(name);
-    if (member.is_up() || (!run.version.empty() && report.passed == run.version && report.has == run.version))
+    const bool has_only_restarted = member.is_readmitted || (member.is_barred && member.is_agent_up);
+    if (member.is_up() || has_only_restarted ||
+        (!run.version.empty() && report.passed == run.version && report.has == run.version))
       names.erase(name);
   }
   return {names.begin(), names.end()};
@@ -172,7 +174,7 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
                            [](const Rollout::Member& row) { return std::pair(row.stage == 0, row.stage); });
   const std::string stages = facts.present.plan ? facts.present.plan->stages : common_stages(facts);
   for (const auto& [name, member] : facts.members) {
-    if (member.is_reporting && !member.has_left) add(name, 0);
+    if ((member.is_reporting && !member.has_left) || member.is_readmitted) add(name, 0);
     if (member.is_up() && member.report.stages != stages) rollout.other_stages.push_back(name);
   }
   for (const std::string& name : queue.counted) add(name, 0);

@@ -1,5 +1,7 @@
 #include "services/rollout/own_end.h"
 
+#include <utility>
+
 #include "base/shorten.h"
 #include "services/rollout/trial.h"
 
@@ -32,6 +34,7 @@ void OwnEnds::on_accepted_step(const std::string& prefix) {
   runs_.erase(prefix);
   unhealthy_.erase(prefix);
   doubts_.erase(prefix);
+  passed_on_.erase(prefix);
 }
 
 std::optional<OwnEnds::Doubt> OwnEnds::doubt(const std::string& prefix) const {
@@ -48,6 +51,20 @@ Report OwnEnds::with_doubt(Report report) const {
         base::with_ellipsis(found->why + (report.note.empty() ? "" : "; before: " + report.note), kReasonBytesMax);
   if (found->is_failed_rollback) report.has_ended = false;
   return report;
+}
+
+std::optional<Report> OwnEnds::report_to_pass_on(const StepRollout& step) {
+  Report report = decode<Report>(step.memory);
+  if (report.prefix != step.prefix || report.started == 0 || step.is_heartbeat) return std::nullopt;
+  if (passed_on_.size() >= kRolloutsMax && !passed_on_.contains(step.prefix)) return std::nullopt;
+  if (says_it_has_gone_back(step) || step.is_stopping || report.phase == Phase::announced)
+    withdraw_from_trial(report);
+  if (report.phase != Phase::failed) report.note.clear();  // the others would take it for a doubt
+  report.is_edited = false;
+  report.is_stopped = report.is_refused = true;
+  report.has_ended = !is_trying(report.phase);
+  report = with_doubt(std::move(report));
+  return std::exchange(passed_on_[step.prefix], report) == report ? std::nullopt : std::optional(report);
 }
 
 std::map<std::string, OrderlyEnd> OwnEnds::all(Time now) const {

@@ -29,6 +29,9 @@ class OwnEnds {
   std::optional<Doubt> doubt(const std::string& prefix) const;
   // Adds that doubt, if there is one, to the report that the member publishes.
   Report with_doubt(Report report) const;
+  // For an agent that has started since the member was barred: what it must publish after this step. None: nothing
+  // new.
+  std::optional<Report> report_to_pass_on(const StepRollout& step);
   // By prefix, without those in doubt. An end is orderly unless the session of its prefix is still going back, or
   // has failed.
   std::map<std::string, OrderlyEnd> all(Time now) const;
@@ -44,6 +47,7 @@ class OwnEnds {
   std::map<std::string, LastRun> runs_;
   std::map<std::string, std::string> unhealthy_;  // by the last refused step with the version
   std::map<std::string, Doubt> doubts_;
+  std::map<std::string, Report> passed_on_;
 };
 
 }  // namespace hearsay::services::rollout

@@ -34,6 +34,16 @@ TEST_F(EndOfBarredMember, is_dated_by_the_first_step_that_shows_it_and_is_forgot
   EXPECT_TRUE(ends.all(now).empty());
 }
 
+TEST_F(EndOfBarredMember, is_published_by_a_restarted_agent_only_when_the_sync_has_gone_back) {
+  StepRollout step{.prefix = "web/", .stages = "1", .memory = encode(in_phase(Phase::soaking))};
+  const Report trying = ends.report_to_pass_on(step).value();
+  EXPECT_EQ(trying.phase, Phase::soaking);
+  EXPECT_FALSE(trying.has_ended);
+  EXPECT_FALSE(ends.report_to_pass_on(step)) << "nothing has changed";
+  step.has_gone_back = true;
+  EXPECT_TRUE(ends.report_to_pass_on(step).value().has_ended);
+}
+
 TEST_F(EndOfBarredMember, is_told_by_a_restarted_agent_only_if_the_sync_has_left_the_trial_by_itself) {
   EXPECT_FALSE(is_told_after(saved)) << "it may be a backup";
   saved.is_edited = true;

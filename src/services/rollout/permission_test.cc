@@ -1,6 +1,7 @@
 // What roles mean for the members that a rollout counts.
 #include "services/rollout/permission.h"
 
+#include "services/rollout/barred_word.h"
 #include "services/rollout/census.h"
 #include "services/rollout/member_rows.h"
 #include "services/rollout/plan.h"
@@ -106,6 +107,32 @@ TEST_F(RolloutPermission, a_member_whose_permission_returns_is_not_down_until_it
   roster.refresh(with_keys(), facts);
   EXPECT_EQ(row().state, "down");
   EXPECT_EQ(row().note, "its sync does not run");
+}
+
+TEST_F(RolloutPermission, a_node_that_has_never_seen_a_member_barred_waits_for_its_refused_sync_too) {
+  Roster roster(former);
+  submit(alive("m10", 1, 10));
+  roster.on_report(with_keys(), facts, "m10", Report{.prefix = "web/", .is_stopped = true, .is_refused = true});
+  EXPECT_TRUE(facts.member("m10").is_readmitted);
+}
+
+TEST_F(RolloutPermission, a_barred_member_whose_agent_has_restarted_in_order_still_holds_its_turn) {
+  Roster roster(former);
+  bar_m10_in_trial(roster, Phase::soaking);
+  roster.on_told_end(with_keys(), facts, "m10", {.run = 7, .is_announced = true});
+  steady += kAbsentWait;
+  const auto presence_after = [&](Phase phase, const char* note) {
+    Report told = facts.member("m10").report;
+    told.is_refused = true;
+    told.phase = phase;
+    told.note = note;
+    believe_barred_report(facts.members.at("m10"), told, true);
+    roster.refresh(with_keys(), facts);
+    return facts.member("m10").presence;
+  };
+  EXPECT_EQ(presence_after(Phase::soaking, ""), Presence::unsure);
+  EXPECT_EQ(presence_after(Phase::waiting, "its service was not healthy"), Presence::unsure);
+  EXPECT_EQ(presence_after(Phase::waiting, ""), Presence::departed);
 }
 
 TEST_F(RolloutPermission, a_barred_member_cannot_make_up_participants) {

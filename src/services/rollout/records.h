@@ -77,7 +77,8 @@ struct Report {
   bool is_still_unhealthy = false;    // it has gone back, and a check has failed since
   std::uint32_t interruptions = 0;    // of this trial, by an end or a restart
   std::uint32_t repeats = 0;          // of tasks, ever; it is a part of their ids, so it is never reset
-  bool is_edited = false;             // only in the saved text: the sync has changed it without its agent
+  bool is_refused = false;  // its agent has started since it was barred, and passes on what its sync has saved
+  bool is_edited = false;   // only in the saved text: the sync has changed it without its agent
 
   // A trial that has failed here, and that its agent did not know after a restart. The store may only be behind.
   std::string unknown_trial{};
@@ -134,6 +135,7 @@ struct Report {
     field("still_unhealthy", is_still_unhealthy);
     field("interruptions", interruptions);
     field("repeats", repeats);
+    field("refused", is_refused);
     field("edited", is_edited);
     field("unknown_trial", unknown_trial);
     field("unknown_failure", unknown_failure);

@@ -88,8 +88,12 @@ bool lacks_result_of_trial(const Facts& facts, const Participant& member, const 
   if (member.is_barred && (report.trial != facts.shown().trial() || is_still_going_back)) return false;
   const bool is_staged = report.trial == facts.present.trial() && !facts.is_present_good();
   const bool is_late = report.trial == facts.good.trial() && report.is_late && report.phase != Phase::passed;
+  // An agent that only restarts also vouches for its end, but its sync runs the version for some seconds longer.
+  const BarredWord& word = member.barred_word;
+  const bool has_later_word =
+      member.is_barred && member.is_agent_up && (word.is_still_trying || !word.note.empty());
   return has_begun(report.phase) && (is_staged || is_late) && report.format >= kReportFormat && !report.has_ended &&
-         !end.has_vouched_for_end();
+         (!end.has_vouched_for_end() || has_later_word);
 }
 
 Presence presence_without_result(const Participant& member, Duration absent_for) {
@@ -148,6 +152,7 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
   // A member that has restarted has forgotten what it had heard, even if nobody has missed it.
   const bool has_restarted = report && report->started != member.report.started;
   if (!member.is_reporting || has_restarted) seen_[name].reporting_since = context.now.steady;
+  if (report && report->is_refused && !member.is_reporting) seen_[name].readmitted_until = context.after(kStepMax);
   member.is_reporting = report.has_value();
   if (report) {
     if (!member.is_known() || report->trial != member.report.trial || report->phase != member.report.phase)

@@ -146,12 +146,8 @@ void Rollouts::on_command(Context& context, CommandId id, const NoteRefusedStep&
     if (has_new_doubt || was_going_back != session.is_going_back() ||
         had_failed != session.has_failed_while_barred())
       publish(context, session);
-  } else if (has_new_doubt) {
-    // This agent has started since the member was barred.
-    Report saved = decode<Report>(refused.step.memory);
-    saved.is_edited = false;
-    saved.is_stopped = saved.has_ended = true;
-    publish(context, own_ends_.with_doubt(std::move(saved)));
+  } else if (const auto report = own_ends_.report_to_pass_on(refused.step)) {
+    publish(context, *report);
   }
   share_own_result(context, prefix);
   done<NoteRefusedStep>(context, id, {});

@@ -7,7 +7,7 @@ namespace hearsay::services::rollout {
 namespace {
 
 constexpr const char* kAwaitsBoot =
-    "its service has not been healthy since the sync started, so it may still be booting";
+    "its service has not been healthy since it began to take part, so it may still be booting";
 constexpr const char* kAwaitsCheck =
     "its soak has not begun, because no check has run since it applied the version";
 

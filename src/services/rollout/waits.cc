@@ -157,7 +157,7 @@ StageMembers sort_stage_members(const JudgedRun& judged) {
     const Phase phase = member.phase_in(judged.trial);
     if (member.is_up() && phase == Phase::waiting && !with_turn.contains(name)) continue;  // its group goes first
     members.quiet_for = std::min(members.quiet_for, member.is_up() ? member.phase_age : member.absent_for);
-    if (!member.is_up()) {
+    if (!member.is_up() && !member.is_readmitted) {
       add_absent(name);
     } else if (phase == Phase::waiting || phase == Phase::announced) {
       members.waiting.push_back(name);
