@@ -80,6 +80,7 @@ class Session {
   // session_turns.cc
   void keep_unknown_failure(const Facts& facts);
   void update_fallback(const Input& in);
+  bool has_missed_first_files(const Input& in) const;
   void take_first_files(const Input& in);
   void begin_without_turn(const Input& in, const Run& run);
   bool follows_late_turns(const Input& in) const;
@@ -125,6 +126,7 @@ class Session {
   bool has_read_store_ = false;
   Time crash_judged_by_ = kNever;
   Time healthy_since_ = kNever;
+  Time unprepared_since_ = kNever;          // its program, for the version in `next_`
   Time failing_since_ = kNever;             // a new member's commands
   bool was_excluded_while_behind_ = false;  // so that version changes its files all the same
   bool had_planned_turn_ = false;           // its last one, as opposed to a turn among the late members

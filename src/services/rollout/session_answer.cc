@@ -1,4 +1,6 @@
 // The part of a session that says what its phase means: the task for the program, and the note for operators.
+#include <algorithm>
+
 #include "base/duration_text.h"
 #include "base/shorten.h"
 #include "services/rollout/session.h"
@@ -67,8 +69,11 @@ void Session::write_note(const Input& in) {
   const bool waits_for_turn = report_.phase == Phase::waiting && in.is_prepared_for(next_);
   const bool cannot_begin = !task_.id.empty() && !is_done(step) && step.prepared == task_.version;
   const bool is_held_up = !step.not_ready.empty() && (waits_for_turn || cannot_begin);
-  report_.is_held_up = is_held_up || awaits_calm(in) || awaits_boot(in) || in.facts.lacks_room;
-  report_.is_stuck = (is_held_up && step.is_stuck) || in.facts.lacks_room;
+  const bool is_unprepared = report_.phase == Phase::waiting && !next_.empty() && step.prepared && !waits_for_turn;
+  unprepared_since_ = is_unprepared ? std::min(unprepared_since_, in.now) : kNever;
+  const bool stays_unprepared = is_unprepared && in.now - unprepared_since_ >= kReportWait;
+  report_.is_stuck = (is_held_up && step.is_stuck) || stays_unprepared || in.facts.lacks_room;
+  report_.is_held_up = is_held_up || awaits_calm(in) || awaits_boot(in) || report_.is_stuck;
   const bool has_gone_back =
       !is_trying(report_.phase) && !report_.tried.empty() && !report_.has.empty() && report_.has != report_.tried;
   const bool was_checked_since = step.health_age <= in.now - has_since_;
@@ -79,6 +84,7 @@ void Session::write_note(const Input& in) {
   if (report_.phase == Phase::soaking) report_.note = awaits_first_check(in) ? kAwaitsCheck : step.unhealthy;
   if (awaits_boot(in)) report_.note = kAwaitsBoot;
   if (awaits_calm(in)) report_.note = calm_note();
+  if (stays_unprepared) report_.note = "its program does not name the version " + next_ + " in `prepared`";
   if (is_held_up) report_.note = step.not_ready;
   if (in.facts.lacks_room) report_.note = "its agent has no room for all keys (kv.bytes_max)";
   report_.note = base::with_ellipsis(report_.note, kReasonBytesMax);

@@ -50,6 +50,35 @@ TEST_F(RolloutProgramInSoak, gets_another_turn_after_it_has_gone_back_and_its_ma
   EXPECT_EQ(own().turns, 2u);
 }
 
+TEST_F(RolloutProgramInSoak, a_program_that_never_prepares_the_next_version_is_named_as_the_cause_of_the_block) {
+  step.prepared = "old";
+  ++facts.present.orders.attempt;
+  run(5);
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::running);
+  run(15);
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::member_stuck);
+  EXPECT_EQ(verdict().rollout.reason, "a: its program does not name the version new in `prepared`");
+  step.prepared = "new";
+  run(5);
+  EXPECT_EQ(version, "new");
+}
+
+TEST_F(RolloutProgramInSoak, a_new_machine_takes_the_next_good_version_if_it_was_too_late_to_fetch_the_one_before) {
+  step = {.prefix = "web/", .stages = "1,50%", .soak = 30s};
+  facts.present.plan->order = {"b", "c", "d", "e", "f"};
+  session = std::make_unique<Session>("a", step);
+  const auto take_steps = [this] {
+    session->step(now += 1s, step, facts, judge(facts));
+    return session->step(now += 1s, step, facts, judge(facts));
+  };
+  EXPECT_EQ(take_steps().version, "old");
+  finish("bcdef");
+  const RolloutTask task = take_steps();
+  EXPECT_EQ(task.version, "new");
+  EXPECT_NE(task.id, "");
+  EXPECT_FALSE(task.is_trial);
+}
+
 TEST_F(RolloutProgramInSoak, a_new_error_in_its_last_step_counts_even_if_it_names_the_task_before) {
   step.done = "old";
   step.fault = "it cannot load the version";

@@ -43,7 +43,19 @@ void Session::update_fallback(const Input& in) {
     report_.fallback = report_.has;
     report_.is_unproven = true;
   }
+  if (has_missed_first_files(in)) {
+    move(in, Event::withdrawal);
+    take_first_files(in);
+  }
   if (report_.fallback.empty() && !good.empty()) take_first_files(in);
+}
+
+// Another version has become the last good one before it had fetched its first files, so the cluster has them no
+// more.
+bool Session::has_missed_first_files(const Input& in) const {
+  const bool is_taking_them = has_taken_good_ && report_.is_new && report_.phase == Phase::applying;
+  return is_taking_them && in.step.done.empty() && !in.facts.good.version.empty() &&
+         !in.facts.is_good(report_.tried);
 }
 
 // A member without files has nothing that a turn would protect, and an autoscaler is waiting for it.
