@@ -247,6 +247,43 @@ def test_a_version_that_turns_a_barred_member_unhealthy_is_halted(fleet, tmp_pat
         assert "web is critical" in said and "rollout skip" not in said and "this version  " not in said
 
 
+def test_a_barred_member_whose_service_breaks_keeps_its_turn_through_a_restart_of_its_agent(fleet, tmp_path):
+    deployer, invite = found_cluster_with_roles(fleet, tmp_path)
+    (tmp_path / "web.toml").write_text(
+        f'[[service]]\nname = "web"\ncheck = {{ run = ["sh", "-c", "test ! -e {tmp_path}/sick || exit 2"], interval = "1s" }}\n')
+    barred = invite("web", "--config", tmp_path / "web.toml")
+    run(deployer, "kv put web/conf 1 --wait 2")
+    fleet.sync(barred, "--healthy", "web", soak="5m", then=f"grep -q 2 $HEARSAY_DIR/conf && touch {tmp_path}/sick; true")
+    wait_until("the first version is done", lambda: rollout(deployer)["good"])
+    run(deployer, "kv put web/conf 2")
+    wait_until("it has the version", lambda: has(barred) == "2" and rollout(deployer)["members"][0]["state"] == "soaking", 60)
+    run(deployer, f"identity certify {barred.name} --role none")
+    wait_until("it knows", lambda: "its role does not allow" in json.dumps(rollout(deployer)))
+    barred.end(signal.SIGTERM)
+    barred.start()
+    fleet.sync(successor := invite("web"))
+    wait_until("the status says so", lambda: "its service was not healthy with the version" in rollout(deployer)["line"], 60)
+    time.sleep(8)  # the next turn would have begun by now
+    assert has(successor) == "1" and rollout(deployer)["state"] == "blocked"
+    assert "ended_in_trial" not in rollout(deployer)
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_wait_includes_a_member_whose_permission_has_just_returned(fleet, tmp_path, restarts):
+    deployer, invite, barred = bar_a_member_in_its_turn(fleet, tmp_path)
+    if restarts:
+        barred.end(signal.SIGTERM)
+        barred.start()
+    fleet.sync(invite("web"))
+    run(deployer, "rollout status web --wait --timeout 90s")
+    barred.sync.send_signal(signal.SIGSTOP)  # so that it cannot report before the command has looked
+    try:
+        run(deployer, f"identity certify {barred.name} --role web")
+        assert f"waiting for {barred.name}" in run(deployer, "rollout status web --wait --timeout 2s", 1)
+    finally:
+        barred.sync.send_signal(signal.SIGCONT)
+
+
 @pytest.mark.parametrize("restarts", ["nothing", "its agent", "its machine"])
 def test_a_member_that_was_barred_in_its_turn_tells_the_restarted_others_how_that_ended(fleet, tmp_path, restarts):
     deployer, invite, barred = bar_a_member_in_its_turn(fleet, tmp_path)

@@ -135,7 +135,7 @@ std::optional<End> find_repeated_shutdown(const JudgedRun& judged) {
     // A group that has not passed is still in its first stage, whatever the stage of the rollout is.
     if (plan.interrupted_groups.empty()) return std::nullopt;
     count = std::ranges::max(plan.interrupted_groups | std::views::values);
-    if (count <= stages_of_shutdowns_allowed(judged.facts) * judged.queue.ends.front()) return std::nullopt;
+    if (count <= shutdowns_allowed_in_group(judged.facts, judged.queue, count)) return std::nullopt;
   }
   return halt_by(judged, "",
                  std::to_string(count) + " members have shut down while they tried the version; " +

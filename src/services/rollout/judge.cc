@@ -138,28 +138,26 @@ class Judge {
   void follow_plan() {
     const Plan revised = revise_plan(facts_, queue_);
     if (revised != run_.plan) verdict_.due = Due::plan;
-    // The stored plan must say which groups have not passed, because the result names that.
-    const bool are_groups_settled =
-        revised.missed_groups == run_.plan.value().missed_groups && !awaits_new_group_member(revised, facts_);
-    if (!have_enough_passed(revised) || !are_groups_settled) return give_turns();
+    if (!have_enough_passed(revised) || awaits_new_group_member(revised, facts_)) return give_turns();
     if (const auto failure = find_unhealthy_majority(judged_, revised)) return halt(*failure);
     out_.stage = out_.stages;
     verdict_.due = Due::good;
     say(State::running, "all have passed, and the result is being recorded");
   }
 
-  // A member that has ended after it had passed is not waited for, because in a large fleet there always is one.
+  // It does not wait for the revision that drops members after an orderly end, because in a large fleet one is
+  // always due. That is written together with the result.
   bool have_enough_passed(const Plan& revised) const {
-    const auto has_ended_after_passing = [&](const std::string& name) {
-      return revised.passed_earlier.contains(name) &&
-             (revised.gone.contains(name) || revised.absent.contains(name));
+    const auto has_ended = [&](const std::string& name) {
+      return facts_.member(name).presence == Presence::stopped ? revised.absent.contains(name)
+                                                               : revised.gone.contains(name);
     };
     std::size_t running = 0;
     for (const std::string& name : queue_.order) {
       const Participant& member = facts_.member(name);
       if (member.is_up() && member.phase_in(trial_) == Phase::passed) {
         ++running;
-      } else if (!has_ended_after_passing(name)) {
+      } else if (!has_ended(name)) {
         return false;
       }
     }

@@ -149,6 +149,16 @@ TEST_F(RolloutWithReplacements, members_that_have_passed_and_ended_count_on_both
   EXPECT_EQ(verdict().due, Verdict::Due::plan) << "six of thirteen";
 }
 
+TEST_F(RolloutWithReplacements, a_version_is_done_if_all_that_have_passed_end_before_it_is_recorded) {
+  pass("abcde");
+  set("f", Phase::soaking);
+  for (const char* name : {"g", "h", "i", "j", "k"}) add_machine(name);
+  set("abcdef", Presence::departed);
+  EXPECT_NE(verdict().due, Verdict::Due::good) << "f may be back in a moment";
+  set("f", Presence::departed, kAbsentWait);
+  EXPECT_EQ(verdict().due, Verdict::Due::good);
+}
+
 TEST_F(RolloutWithReplacements, they_give_no_result_to_a_minority) {
   pass("abc");
   facts.present.plan->order = {"a", "b", "c"};

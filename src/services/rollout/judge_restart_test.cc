@@ -76,7 +76,7 @@ TEST_F(RolloutAfterRestart, a_member_that_has_shut_down_and_returned_gives_no_si
   facts.members.erase("f");
   facts.present.plan->order.pop_back();
   facts.sees_writer = false;
-  set("de", Presence::unsure);
+  set("de", Presence::unsure, 5s);
   EXPECT_EQ(allowed(), "a");
   facts.members.at("a").report.started = 8;
   EXPECT_EQ(allowed(), "") << "while it was down, d and e were half, and had the writer";

@@ -147,6 +147,7 @@ TEST_F(RolloutJudge, a_halt_is_shown_only_once_it_is_recorded_and_then_only_an_o
 
 TEST_F(RolloutJudge, a_member_that_has_failed_keeps_its_stage_and_is_spared_once_it_is_skipped) {
   set("f", Phase::failed);
+  facts.members.at("f").report.stage = 3;
   facts.present.halt = verdict().failure;
   EXPECT_EQ(with_member_rows(facts, verdict()).members.back().name, "f");
   facts.present = run_after({"web/", ControlRollout::Action::skip, "f"}, facts, verdict()).value();

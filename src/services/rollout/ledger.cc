@@ -334,9 +334,12 @@ std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, cons
     case Verdict::Due::good:
       changes = copy_present();
       if (facts.good.version == run.version) break;  // only the copy needs a repair
-      if (run.plan)
+      if (run.plan) {
+        // The result names members and groups from the plan.
+        if (Plan plan = revise_plan(facts); plan != run.plan) changes.push_back(plan_change(run, std::move(plan)));
         changes.push_back(
             {key("end/" + run.id), encode(End{run.orders.attempt, verdict.rollout.stage, "", run.version})});
+      }
       changes.push_back({key("last"), encode(GoodVersion{run.version, run.id})});
       break;
   }

@@ -58,7 +58,7 @@ struct Queue {
   std::size_t needed() const { return counted.empty() ? 1 : (counted.size() + 1) / 2; }
   // Whether these are half of the members, if `ended` further ones that have passed are added to both.
   bool is_half(std::size_t members, std::size_t ended) const {
-    return members > 0 && 2 * members + ended >= counted.size();
+    return members + ended > 0 && 2 * members + ended >= counted.size();
   }
 };
 

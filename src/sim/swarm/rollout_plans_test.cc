@@ -193,7 +193,8 @@ TEST(Swarm, seeds_of_replaced_fleets_that_once_failed_do_not_fail_again) {
   constexpr std::pair<std::uint64_t, const char*> kFound[] = {
       {1300476, "members that had passed were replaced before the next stage was over"},
       {1301482, "each turn went to the oldest machine, which ended before it had begun"},
-      {1302852, "after a return to the first stage, the old machines kept their places"},
+      {1306449, "after a return to the first stage, the old machines kept their places"},
+      {1302852, "the last member that had passed always ended before the result was recorded"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(with_early_verdicts(replaced_fleet_plan(seed)), why);
 }
