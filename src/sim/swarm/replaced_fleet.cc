@@ -23,6 +23,8 @@ class Autoscaler {
     const Duration turn = plan_.rollout_soak + std::chrono::seconds(3);
     const Duration shortest = victim_ == Victim::any ? 6 * turn : 5 * turn / 2;
     const Duration life = any_of(rng_, shortest, 2 * shortest);
+    // The newest machine lives for only one pause. That is enough unless it may be the only member of a group.
+    if (victim_ == Victim::newest && plan_.grouped_versions) return life;
     return std::chrono::ceil<std::chrono::milliseconds>(life / static_cast<Duration::rep>(machines_.size()));
   }
 

@@ -157,6 +157,11 @@ ClusterPlan with_slow_services(ClusterPlan plan) {
   return plan;
 }
 
+ClusterPlan with_groups(ClusterPlan plan) {
+  plan.grouped_versions = base::Rng(plan.seed).fork("groups").chance(0.25);
+  return plan;
+}
+
 ClusterPlan with_final_shutdowns(ClusterPlan plan) {
   if (base::Rng(plan.seed).fork("final shutdowns").chance(0.5)) return plan;
   base::Rng rng = base::Rng(plan.seed).fork("scale-in");

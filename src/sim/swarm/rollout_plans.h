@@ -26,5 +26,7 @@ ClusterPlan with_early_verdicts(ClusterPlan plan);
 ClusterPlan with_final_shutdowns(ClusterPlan plan);
 // In a quarter of the plans, a machine may get its turn while its service is still booting.
 ClusterPlan with_slow_services(ClusterPlan plan);
+// In a quarter of the plans, versions have a file that only some machines get.
+ClusterPlan with_groups(ClusterPlan plan);
 
 }  // namespace hearsay::sim

@@ -196,7 +196,7 @@ TEST(Swarm, seeds_of_replaced_fleets_that_once_failed_do_not_fail_again) {
       {1306449, "after a return to the first stage, the old machines kept their places"},
       {1302852, "the last member that had passed always ended before the result was recorded"},
   };
-  for (const auto& [seed, why] : kFound) expect_to_hold(with_early_verdicts(replaced_fleet_plan(seed)), why);
+  for (const auto& [seed, why] : kFound) expect_to_hold(replaced_fleet_plan(seed), why);
 }
 
 }  // namespace

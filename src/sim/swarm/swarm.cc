@@ -351,16 +351,12 @@ ClusterPlan returning_fleet_plan(std::uint64_t seed) {
 ClusterPlan replaced_fleet_plan(std::uint64_t seed) {
   base::Rng rng = base::Rng(seed).fork("replaced fleet");
   ClusterPlan plan = plan_of_agents(seed, rng);
-  return with_steady_replacement(rng, std::move(plan));
+  return with_early_verdicts(with_steady_replacement(rng, with_groups(std::move(plan))));
 }
 
 ClusterPlan rollout_swarm_plan(std::uint64_t seed) {
-  const bool is_replaced = base::Rng(seed).fork("kind of fleet").chance(0.1);
-  // A machine that boots for longer than a soak would need a longer life.
-  ClusterPlan plan = is_replaced ? replaced_fleet_plan(seed)
-                                 : with_slow_services(with_final_shutdowns(returning_fleet_plan(seed)));
-  plan.grouped_versions = base::Rng(seed).fork("groups").chance(0.25);
-  return with_early_verdicts(std::move(plan));
+  if (base::Rng(seed).fork("kind of fleet").chance(0.1)) return replaced_fleet_plan(seed);
+  return with_groups(with_slow_services(with_early_verdicts(with_final_shutdowns(returning_fleet_plan(seed)))));
 }
 
 ClusterPlan swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, false); }
