@@ -72,13 +72,20 @@ void Groups::note_pass(const Participant& member, Plan& plan) const {
   }
 }
 
-void Groups::note_end(const Facts& facts, const Participant& member, bool was_in_trial, Plan& plan) const {
+void Groups::note_absence(const Participant& member, bool has_ended_unhealthy, Plan& plan) const {
   for (const std::string& group : member.report.groups) {
-    const bool has_room = plan.missed_groups.size() < kGroupsNotedMax || plan.missed_groups.contains(group);
-    if (!first_stage_of_unproven_.contains(group) || !has_room) continue;
-    plan.missed_groups[group] = unix_ms_of(facts.wall_time);
+    if (!group.starts_with(plan.version) || proven_.contains(group)) continue;
+    if (plan.missed_groups.size() < kGroupsNotedMax) plan.missed_groups.try_emplace(group, 0);
+    if (has_ended_unhealthy && plan.missed_groups.contains(group)) plan.unhealthy_groups.insert(group);
+  }
+}
+
+void Groups::note_end(const Participant& member, WallTime now, bool was_in_trial, Plan& plan) {
+  for (const std::string& group : member.report.groups) {
+    const auto missed = plan.missed_groups.find(group);
+    if (missed == plan.missed_groups.end()) continue;
+    missed->second = unix_ms_of(now);
     if (was_in_trial) ++plan.interrupted_groups[group];
-    if (was_in_trial && member.report.has_turned_unhealthy) plan.unhealthy_groups.insert(group);
   }
 }
 
@@ -93,9 +100,10 @@ void Groups::forget_ends_in_proven_groups(Plan& plan) const {
 // A wrong clock shortens this wait, or moves it, but cannot make it endless.
 bool awaits_new_group_member(const Plan& plan, const Facts& facts) {
   constexpr std::uint64_t kWaitMs = kNewGroupMemberWait / std::chrono::milliseconds(1);
+  if (facts.present.orders.is_at_once) return false;
   const auto now = unix_ms_of(facts.wall_time);
   return std::ranges::any_of(plan.missed_groups, [now](const auto& entry) {
-    return std::max(now, entry.second) - std::min(now, entry.second) < kWaitMs;
+    return entry.second != 0 && std::max(now, entry.second) - std::min(now, entry.second) < kWaitMs;
   });
 }
 

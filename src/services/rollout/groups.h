@@ -31,10 +31,12 @@ class Groups {
   // Those of these members that no group holds back, if they take their turns in this order.
   std::set<std::string> admitted(const Facts& facts, std::span<const std::string> members) const;
 
-  // These change a revised plan. The first is for a member that loses its place after it has passed, and the second
-  // for one that ends in order before that.
+  // These change a revised plan, for a member that loses its place.
   void note_pass(const Participant& member, Plan& plan) const;
-  void note_end(const Facts& facts, const Participant& member, bool was_in_trial, Plan& plan) const;
+  // It has not passed, for whatever reason.
+  void note_absence(const Participant& member, bool has_ended_unhealthy, Plan& plan) const;
+  // It has ended in order, so a new machine may come. REQUIRES: note_absence() was called.
+  static void note_end(const Participant& member, WallTime now, bool was_in_trial, Plan& plan);
   void forget_ends_in_proven_groups(Plan& plan) const;
 
  private:

@@ -118,6 +118,21 @@ TEST_F(RolloutWithEndingGroup, a_change_that_has_only_turned_members_unhealthy_h
                                             "of its changes has passed on no member"));
 }
 
+TEST_F(RolloutWithEndingGroup, a_skip_needs_no_wait_but_does_not_hide_that_the_change_is_unproven) {
+  facts.present.orders.skipped = {"e", "f"};
+  EXPECT_EQ(verdict().due, Verdict::Due::good);
+  EXPECT_EQ(revise_plan(facts).missed_groups.size(), 1u);
+  facts.members.at("e").report.has_turned_unhealthy = true;
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(RolloutWithEndingGroup, an_urgent_fix_waits_for_no_new_machine) {
+  end("e");
+  end("f");
+  facts.present.orders.is_at_once = true;
+  EXPECT_EQ(verdict().due, Verdict::Due::good);
+}
+
 TEST_F(RolloutWithEndingGroup, a_change_that_shuts_down_one_member_after_another_is_halted_in_the_last_stage_too) {
   for (const char* name : {"e", "f"}) {
     set(name, Phase::soaking);

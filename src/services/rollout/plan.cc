@@ -35,6 +35,12 @@ void update_bystanders(Plan& plan, const Facts& facts) {
   }
 }
 
+// Its machine or its sync. A member that is only barred keeps running.
+bool has_ended_in_order(const Participant& member) {
+  return member.presence == Presence::stopped ||
+         (member.presence == Presence::departed && (!member.is_barred || member.has_said_farewell));
+}
+
 // Members that have passed count even if they have ended since, and the rollout has returned to an earlier stage.
 std::size_t largest_stage_reached(const Facts& facts, const Queue& queue) {
   std::size_t largest = std::max<std::size_t>(facts.present.plan.value().largest_stage, 1);
@@ -73,7 +79,7 @@ class Revision {
   Plan make() {
     remember_stage_before_restarts();
     drop_members();
-    note_unhealthy_skipped_members();
+    note_skipped_members();
     note_restarts();
     add_outsiders();
     maybe_order_by_life_left();
@@ -115,10 +121,7 @@ class Revision {
       const std::string& name = queue_.order[place];
       dropped.insert(name);
       const Participant& member = facts_.member(name);
-      if (has_ever_passed(member, facts_.present)) {
-        plan_.passed_earlier.insert(name);
-        queue_.groups.note_pass(member, plan_);
-      }
+      note_lost_place(name);
       // Without those that have passed, the rollout may return to the first stage.
       if (member.report.passed == plan_.version || place < queue_.passed || has_departed_unseen(name))
         invited =
@@ -129,6 +132,22 @@ class Revision {
     if (!dropped.empty()) plan_.largest_stage = static_cast<std::uint32_t>(largest_stage_reached(facts_, queue_));
     std::erase_if(plan_.order, [&](const std::string& name) { return dropped.contains(name); });
     for (const std::string& name : dropped) plan_.started.erase(name);
+  }
+
+  void note_lost_place(const std::string& name) {
+    const Participant& member = facts_.member(name);
+    if (has_ended_in_order(member)) plan_.last_ended_start = member.report.first_start();
+    if (has_ever_passed(member, facts_.present)) {
+      plan_.passed_earlier.insert(name);
+      return queue_.groups.note_pass(member, plan_);
+    }
+    queue_.groups.note_absence(member, plan_.ended_unhealthy.contains(name), plan_);
+    const auto is_interrupted_in = [&](const Plan& plan) {
+      return plan.interrupted.contains(name) || plan.interrupted_last.contains(name);
+    };
+    // One that returns and ends again counts once.
+    const bool was_in_trial = is_interrupted_in(plan_) && !is_interrupted_in(facts_.present.plan.value());
+    if (has_ended_in_order(member)) Groups::note_end(member, facts_.wall_time, was_in_trial, plan_);
   }
 
   // Once a machine has ended and another has come, the fleet may be being replaced. The usual order would then give
@@ -183,9 +202,7 @@ class Revision {
       if (is_going_back && member.absent_for < kAbsentWait) return false;
       // An announcement harms no machine, and a member that is only barred keeps running.
       const bool was_trying = is_unfinished && (is_trying(phase) || (member.end && member.end->was_trying));
-      const bool has_machine_ended = !member.is_barred || member.has_said_farewell;
-      if ((was_trying && has_machine_ended) || was_interrupted) note_interruption(name);
-      if (has_machine_ended) note_orderly_end(name);
+      if ((was_trying && has_ended_in_order(member)) || was_interrupted) note_interruption(name);
       plan_.gone.insert(name);
       return true;
     }
@@ -200,20 +217,7 @@ class Revision {
         member.presence == Presence::stopped || (member.is_silent() && cannot_have_begun(member, place));
     if (is_absent) plan_.absent.insert(name);
     if (is_absent && was_interrupted) note_interruption(name);
-    if (member.presence == Presence::stopped) note_orderly_end(name);
     return is_absent;
-  }
-
-  // REQUIRES: note_interruption() was called, if it applies.
-  void note_orderly_end(const std::string& name) {
-    const Participant& member = facts_.member(name);
-    plan_.last_ended_start = member.report.first_start();
-    const auto is_interrupted_in = [&](const Plan& plan) {
-      return plan.interrupted.contains(name) || plan.interrupted_last.contains(name);
-    };
-    // One that returns and ends again counts once.
-    const bool was_in_trial = is_interrupted_in(plan_) && !is_interrupted_in(facts_.present.plan.value());
-    if (!has_ever_passed(member, facts_.present)) queue_.groups.note_end(facts_, member, was_in_trial, plan_);
   }
 
   // In the last stage, no further member gets the version in its place, and a scale-in may hit all at once.
@@ -226,11 +230,12 @@ class Revision {
   }
 
   // They are no longer in the queue, so no later end of theirs would be noted.
-  void note_unhealthy_skipped_members() {
+  void note_skipped_members() {
     for (const std::string& name : facts_.present.orders.skipped) {
       const Report& report = facts_.member(name).report;
       if (report.trial == trial_ && report.has_turned_unhealthy && report.passed != plan_.version)
         plan_.ended_unhealthy.insert(name);
+      queue_.groups.note_absence(facts_.member(name), plan_.ended_unhealthy.contains(name), plan_);
     }
   }
 

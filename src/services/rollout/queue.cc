@@ -160,8 +160,9 @@ void arrange(Queue& queue, const Facts& facts, const Run& run, const std::string
   for (std::string& name : queue.order) by_rank[rank_of(name)].push_back(std::move(name));
   queue.order.clear();
   for (std::vector<std::string>& names : by_rank) std::ranges::move(names, std::back_inserter(queue.order));
-  queue.ends = stage_ends(run.orders.is_at_once ? "100%" : stages, queue.order.size());
-  if (!run.orders.is_at_once) queue.groups = Groups(facts, run, queue.order, stages);
+  const std::string stages_in_force = run.orders.is_at_once ? "100%" : stages;
+  queue.ends = stage_ends(stages_in_force, queue.order.size());
+  queue.groups = Groups(facts, run, queue.order, stages_in_force);
   std::vector<Duration> passed_ago;
   for (const std::string& name : queue.order) {
     const Phase phase = phase_of(name);

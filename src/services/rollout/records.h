@@ -204,8 +204,8 @@ struct Plan {
   std::set<std::string> passed_earlier{};
   // Report::groups whose first stage had passed when one of their members lost its place.
   std::set<std::string> proven_groups{};
-  // The other groups that have lost a member by an orderly end: the Unix time of the last such end in milliseconds,
-  // how many of those members were in their trial, and whether one had turned unhealthy.
+  // The other groups that have lost a member: the Unix time of the last orderly end in milliseconds or 0, how many
+  // members have ended in their trial, and whether one had turned unhealthy.
   std::map<std::string, std::uint64_t> missed_groups{};
   std::map<std::string, std::uint64_t> interrupted_groups{};
   std::set<std::string> unhealthy_groups{};

@@ -287,7 +287,8 @@ std::optional<Wait> wait_at_end(const JudgedRun& judged) {
 
 std::string remark_on_result(const Run& run) {
   if (!run.plan || run.plan->missed_groups.empty()) return "";
-  return "one of its changes has not passed a stage, because all members that get it had ended";
+  return "one of its changes has not passed a stage, because the members that get it had ended, or were down or "
+         "skipped";
 }
 
 std::string further_advice(const JudgedRun& judged, Cause cause) {
