@@ -247,7 +247,8 @@ def test_a_version_that_turns_a_barred_member_unhealthy_is_halted(fleet, tmp_pat
         assert "web is critical" in said and "rollout skip" not in said and "this version  " not in said
 
 
-def test_a_barred_member_whose_service_breaks_keeps_its_turn_through_a_restart_of_its_agent(fleet, tmp_path):
+@pytest.mark.parametrize("when", ["in its trial", "after its rollback", "while no other agent runs"])
+def test_a_barred_member_whose_service_breaks_keeps_its_turn_through_a_restart_of_its_agent(fleet, tmp_path, when):
     deployer, invite = found_cluster_with_roles(fleet, tmp_path)
     (tmp_path / "web.toml").write_text(
         f'[[service]]\nname = "web"\ncheck = {{ run = ["sh", "-c", "test ! -e {tmp_path}/sick || exit 2"], interval = "1s" }}\n')
@@ -259,13 +260,19 @@ def test_a_barred_member_whose_service_breaks_keeps_its_turn_through_a_restart_o
     wait_until("it has the version", lambda: has(barred) == "2" and rollout(deployer)["members"][0]["state"] == "soaking", 60)
     run(deployer, f"identity certify {barred.name} --role none")
     wait_until("it knows", lambda: "its role does not allow" in json.dumps(rollout(deployer)))
+    if when == "while no other agent runs":
+        deployer.end(signal.SIGTERM)
+    if when != "in its trial":
+        wait_until("it has gone back", lambda: has(barred) == "1", 30)
+        time.sleep(3)  # for its next step
     barred.end(signal.SIGTERM)
     barred.start()
+    if when == "while no other agent runs":
+        deployer.start()
     fleet.sync(successor := invite("web"))
-    wait_until("the status says so", lambda: "its service was not healthy with the version" in rollout(deployer)["line"], 60)
-    time.sleep(8)  # the next turn would have begun by now
-    assert has(successor) == "1" and rollout(deployer)["state"] == "blocked"
-    assert "ended_in_trial" not in rollout(deployer)
+    wait_until("it does not continue", lambda: rollout(deployer)["state"] in ("blocked", "halted") and barred.name in rollout(deployer)["line"], 60)
+    time.sleep(15)  # the next turn would have begun by now
+    assert has(successor) == "1" and rollout(deployer)["state"] in ("blocked", "halted")
 
 
 @pytest.mark.parametrize("restarts", [False, True])

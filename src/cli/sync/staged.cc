@@ -185,8 +185,9 @@ Result<RolloutTask> send_step(const ApiClient& client, const StepRollout& step, 
                      task->next, task->good,    task->own_copy, task->fallback};
 }
 
-// `is_first_run`: a service that is missing is a typing error. Later it may be missing because of the version.
-Result<RolloutTask> ask_for_task(const ApiClient& client, StepRollout step, const SyncOptions& options,
+// Adds the health to the step. `is_first_run`: a service that is missing is a typing error. Later it may be missing
+// because of the version.
+Result<RolloutTask> ask_for_task(const ApiClient& client, StepRollout& step, const SyncOptions& options,
                                  SyncSupervisor& supervisor, bool is_first_run) {
   if (!options.healthy.empty()) {
     const auto local = client.call(api::kListInstances);
@@ -310,14 +311,14 @@ int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& 
   bool has_begun = false;
   for (std::string told;;) {
     if (agent::inherits_orphans()) agent::reap_orphans();
-    const StepRollout step = follower.next_step();
+    StepRollout step = follower.next_step();
     const Time asked_at = clock.now().steady;
     const auto task = ask_for_task(*client, step, options, sync.supervisor(), !has_run_before && !has_begun);
     if (!task) {
       using Silence = Follower::Silence;
       const Time now = clock.now().steady;
       follower.on_no_answer(now, task.error().code == Errc::refused ? Silence::refused : Silence::agent_away,
-                            now - asked_at);
+                            now - asked_at, !step.unhealthy.empty());
       const bool is_passing = task.error().code == Errc::unreachable || task.error().code == Errc::timed_out;
       if (!is_passing && !has_begun) return report(terminal, source.command, task.error());
     }

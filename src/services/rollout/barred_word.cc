@@ -29,7 +29,8 @@ void believe_barred_report(Participant& member, const Report& told, bool has_tur
   word.is_still_trying = told.is_refused && is_trying(told.phase);
   if (!is_watched_in_run(member, told.started) || has_begun(told.phase)) return;
   if (told.phase == Phase::failed) word.failed_in = told.trial;
-  if (told.phase == Phase::failed || word.failed_in != told.trial)
+  // An agent that has restarted may have forgotten its doubt, which is no reason to continue.
+  if (told.phase == Phase::failed || (word.failed_in != told.trial && !told.note.empty()))
     word.note = base::with_ellipsis(told.note, kReasonBytesMax);
 }
 

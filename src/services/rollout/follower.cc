@@ -202,7 +202,7 @@ void Follower::leave_trial() {
 }
 
 // Without its agent, nobody watches the version here, and the version may be what has ended the agent.
-void Follower::on_no_answer(Time now, Silence why, Duration waited) {
+void Follower::on_no_answer(Time now, Silence why, Duration waited, bool is_unhealthy) {
   silent_since_ = std::min(silent_since_, now - waited);
   if (on_trial_.empty()) return;
   Report report = decode<Report>(step_.memory);
@@ -214,6 +214,7 @@ void Follower::on_no_answer(Time now, Silence why, Duration waited) {
   }
   if (report.phase != Phase::failed && now - silent_since_ < kStepMax) return;
   why == Silence::refused ? withdraw_from_trial(report) : interrupt_trial(report);
+  if (why == Silence::refused) report.has_turned_unhealthy = is_unhealthy;  // its agent forgets that in a restart
   report.has.clear();
   report.is_edited = true;
   save(encode(report));

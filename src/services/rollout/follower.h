@@ -69,7 +69,8 @@ class Follower {
   Result<bool> on_task(Time now, const RolloutTask& task);
   enum class Silence : std::uint8_t { agent_away, refused };
   // `waited`: for how long this step has waited in vain, as it does if the agent hangs.
-  void on_no_answer(Time now, Silence why = Silence::agent_away, Duration waited = {});
+  // `is_unhealthy`: as that step has said.
+  void on_no_answer(Time now, Silence why = Silence::agent_away, Duration waited = {}, bool is_unhealthy = false);
 
   // The process was told to end. Returns its last step, which needs no answer. finish() follows.
   StepRollout last_step();

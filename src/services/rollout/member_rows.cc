@@ -109,16 +109,17 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
 }
 
 // Members may have come or gone since a turn or a halt, but their rows must still tell how far the version had got.
-std::uint32_t stage_shown(const Facts& facts, const Queue& queue, std::size_t place) {
+std::uint32_t stage_shown(const Facts& facts, const Verdict& verdict, std::size_t place) {
+  const Queue& queue = verdict.queue;
   const Run& run = facts.shown();
   const std::string& name = queue.order[place];
   const Participant& member = facts.member(name);
-  const bool is_halted_in_stage = run.halt && run.halt->stage != 0;
-  if (is_halted_in_stage && run.halt->member == name) return run.halt->stage;
+  if (run.halt && run.halt->stage != 0 && run.halt->member == name) return run.halt->stage;
   const std::string trial = run.trial();
-  const bool has_had_turn =
-      member.phase_in(trial) != Phase::waiting || (is_halted_in_stage && member.report.tried == run.version);
-  if (has_had_turn && member.stage_in(trial) != 0) return member.stage_in(trial);
+  // Late members take their turns in the same trial as the stages did.
+  const bool is_stopped_in_stages = verdict.course == Verdict::Course::go_back && !facts.is_present_good();
+  const bool awaits_turn = member.is_up() && member.phase_in(trial) == Phase::waiting && !is_stopped_in_stages;
+  if (!awaits_turn && member.stage_in(trial) != 0) return member.stage_in(trial);
   const bool follows_ended_members = queue.passed > 0 && place >= queue.passed;
   const std::uint32_t stage = queue.stage_at(place + (follows_ended_members ? queue.passed_earlier.size() : 0));
   return was_replaced_before_halt(run, name) && stage > run.halt->stage ? 0 : stage;
@@ -149,8 +150,7 @@ std::vector<std::string> members_ended_in_trial(const Facts& facts) {
                                (report.phase == Phase::waiting && report.has.empty());
     const bool has_tried = !run.version.empty() && report.tried == run.version;
     if (member.has_departed() && !member.is_barred && has_tried && is_unfinished) names.insert(name);
-    const bool has_only_restarted = member.is_readmitted || (member.is_barred && member.is_agent_up);
-    if (member.is_up() || has_only_restarted ||
+    if (member.is_up() || member.is_readmitted ||
         (!run.version.empty() && report.passed == run.version && report.has == run.version))
       names.erase(name);
   }
@@ -168,7 +168,7 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
     if (listed.insert(name).second) rollout.members.push_back(row_of(facts, name, stage, is_for_all));
   };
   for (std::size_t place = 0; rollout.stages > 0 && place < queue.order.size(); ++place)
-    add(queue.order[place], std::min(stage_shown(facts, queue, place), rollout.stages));
+    add(queue.order[place], std::min(stage_shown(facts, verdict, place), rollout.stages));
   if (verdict.course == Verdict::Course::take_turns) note_waits_for_groups(facts, queue, rollout.members);
   std::ranges::stable_sort(rollout.members, {},
                            [](const Rollout::Member& row) { return std::pair(row.stage == 0, row.stage); });

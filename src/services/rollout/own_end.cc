@@ -24,9 +24,9 @@ void OwnEnds::note_doubt(const StepRollout& step, const Report& saved) {
     unhealthy = is_trying(saved.phase) ? step.unhealthy : "";
   } else if (step.done.empty() && !step.fault.empty()) {
     doubts_[step.prefix] = {"going back has failed, so it may still run the version: " + step.fault, true};
-  } else if (!unhealthy.empty()) {
-    doubts_.try_emplace(step.prefix,
-                        "its service was not healthy with the version when it went back: " + unhealthy);
+  } else if (!unhealthy.empty() || (saved.is_edited && saved.has_turned_unhealthy)) {
+    doubts_.try_emplace(step.prefix, "its service was not healthy with the version when it went back" +
+                                         (unhealthy.empty() ? "" : ": " + unhealthy));
   }
 }
 

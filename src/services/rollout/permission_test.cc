@@ -131,8 +131,9 @@ TEST_F(RolloutPermission, a_barred_member_whose_agent_has_restarted_in_order_sti
     return facts.member("m10").presence;
   };
   EXPECT_EQ(presence_after(Phase::soaking, ""), Presence::unsure);
-  EXPECT_EQ(presence_after(Phase::waiting, "its service was not healthy"), Presence::unsure);
   EXPECT_EQ(presence_after(Phase::waiting, ""), Presence::departed);
+  EXPECT_EQ(presence_after(Phase::waiting, "its service was not healthy"), Presence::down);
+  EXPECT_EQ(presence_after(Phase::waiting, ""), Presence::down) << "its agent has restarted once more";
 }
 
 TEST_F(RolloutPermission, a_barred_member_cannot_make_up_participants) {

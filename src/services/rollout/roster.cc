@@ -91,12 +91,14 @@ bool lacks_result_of_trial(const Facts& facts, const Participant& member, const 
   // An agent that only restarts also vouches for its end, but its sync runs the version for some seconds longer.
   const BarredWord& word = member.barred_word;
   const bool has_later_word =
-      member.is_barred && member.is_agent_up && (word.is_still_trying || !word.note.empty());
+      member.is_barred && ((member.is_agent_up && word.is_still_trying) || !word.note.empty());
   return has_begun(report.phase) && (is_staged || is_late) && report.format >= kReportFormat && !report.has_ended &&
          (!end.has_vouched_for_end() || has_later_word);
 }
 
 Presence presence_without_result(const Participant& member, Duration absent_for) {
+  // It will never clear up its doubt if it stays away.
+  if (member.is_barred && member.has_said_farewell && !member.barred_word.note.empty()) return Presence::down;
   // The commands of a barred member may still be running, so its silence only blocks the rollout.
   return member.is_barred || absent_for < kReportWait ? Presence::unsure : Presence::down;
 }
@@ -176,6 +178,7 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
     if (has_restarted) former_->ends().forget_before_run(facts.prefix, name, report->started);
     member.report = *std::move(report);
     if (member.barred_word.failed_in != member.report.trial) member.barred_word.note.clear();
+    member.barred_word.is_still_trying = false;
   }
   observe(context, facts, name, member);
 }

@@ -139,7 +139,7 @@ EndsByPrefix Rollouts::ends_to_hand_over(const Context& context) {
     if (!sessions_.contains(prefix)) ends[prefix][context.config.name] = end;
   }
   for (const auto& [prefix, session] : sessions_) {
-    if (!session.can_vouch_for_end(trackers_.at(report_key(prefix)).facts())) continue;
+    if (!session.can_vouch_for_end(trackers_.at(report_key(prefix)).facts()) || own_ends_.doubt(prefix)) continue;
     ends[prefix][context.config.name] = {
         .run = session.report().started,
         .has_left = life_ == Life::leaving,

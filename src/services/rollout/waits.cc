@@ -113,7 +113,7 @@ std::optional<Wait> wait_for_hindered_member(const JudgedRun& judged, const std:
   const bool is_going_back =
       member.is_barred ? member.has_departed() || member.presence == Presence::unsure
                        : member.presence == Presence::departed && has_begun(member.phase_in(judged.trial));
-  if (!is_going_back) return std::nullopt;
+  if (!is_going_back || member.is_readmitted) return std::nullopt;
   return Wait{name + (member.is_barred ? " may no longer take part" : " has left or shut down") +
               "; the rollout continues once that one has had time to go back"};
 }

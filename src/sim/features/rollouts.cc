@@ -268,7 +268,7 @@ class StagedVersions final : public Feature {
       if (is_barred && is_broken) promises_.on_broken_while_barred(place);
       if (done.error) {
         using Silence = services::rollout::Follower::Silence;
-        machine.sync->on_no_answer(now, is_barred ? Silence::refused : Silence::agent_away);
+        machine.sync->on_no_answer(now, is_barred ? Silence::refused : Silence::agent_away, {}, is_broken);
       } else {
         const RolloutTask task = answer_in<StepRollout>(done.answer);
         promises_.on_told_good(place, task.good);
