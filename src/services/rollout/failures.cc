@@ -145,6 +145,16 @@ std::optional<End> find_repeated_shutdown(const JudgedRun& judged) {
                                 " had turned unhealthy with it"));
 }
 
+std::optional<End> find_repeated_setback(const JudgedRun& judged) {
+  constexpr std::uint32_t kSetbacksMax = 5;
+  const Plan& plan = judged.run.plan.value();
+  if (plan.setbacks <= kSetbacksMax) return std::nullopt;
+  return halt_by(judged, "",
+                 "the members that had passed have all shut down " + std::to_string(plan.setbacks) + " times (" +
+                     names_in_reason({plan.passed_earlier.begin(), plan.passed_earlier.end()}) +
+                     "); unless the version is the cause, machines end too soon after their soak");
+}
+
 bool awaits_calm(const JudgedRun& judged) {
   return has_shutdown_in_trial_within(judged, kCalmBeforeLastTry) &&
          judged.run.plan.value().interrupted.size() == shutdowns_allowed(judged.facts, judged.queue);

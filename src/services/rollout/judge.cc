@@ -62,6 +62,7 @@ class Judge {
     if (is_isolated()) return show(wait_for_fleet(facts_));
     if (!run_.plan) return ask_for_plan();
     if (const auto failure = find_repeated_shutdown(judged_)) return halt(*failure);
+    if (const auto failure = find_repeated_setback(judged_)) return halt(*failure);
     follow_plan();
   }
 

@@ -181,6 +181,18 @@ TEST_F(RolloutWithReplacements, a_version_that_shuts_down_every_new_machine_is_h
   EXPECT_EQ(harmed, 3);
 }
 
+TEST_F(RolloutWithReplacements, a_version_that_shuts_machines_down_after_their_soak_is_not_tried_for_ever) {
+  int harmed = 0;
+  for (char name = 'g'; name <= 'z' && verdict().due != Verdict::Due::halt; ++name, ++harmed) {
+    const std::string victim = order().substr(0, 1);
+    pass(victim);
+    add_machine({name});
+    end_and_revise(victim);
+  }
+  EXPECT_EQ(harmed, 6);
+  EXPECT_TRUE(verdict().failure.failure.starts_with("the members that had passed have all shut down 6 times"));
+}
+
 TEST_F(RolloutWithReplacements, the_witness_confirms_only_one_of_two_members_that_announce_the_same_turn) {
   pass("a");
   set("b", Phase::soaking);

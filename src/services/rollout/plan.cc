@@ -129,9 +129,19 @@ class Revision {
       if (place < invited) ++invited_dropped;
     }
     plan_.invited = static_cast<std::uint32_t>(invited - invited_dropped);
+    if (is_setback()) ++plan_.setbacks;
     if (!dropped.empty()) plan_.largest_stage = static_cast<std::uint32_t>(largest_stage_reached(facts_, queue_));
     std::erase_if(plan_.order, [&](const std::string& name) { return dropped.contains(name); });
     for (const std::string& name : dropped) plan_.started.erase(name);
+  }
+
+  // Members that had passed have just been dropped, and no other one runs the version.
+  bool is_setback() const {
+    const auto runs_it = [this](const std::string& name) {
+      return facts_.member(name).is_up() && is_trying(facts_.member(name).phase_in(trial_));
+    };
+    return plan_.passed_earlier != facts_.present.plan.value().passed_earlier &&
+           std::ranges::none_of(queue_.order, runs_it);
   }
 
   void note_lost_place(const std::string& name) {

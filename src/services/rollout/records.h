@@ -202,6 +202,7 @@ struct Plan {
   std::set<std::string> ended_unhealthy{};
   // These had passed when they lost their place. See Queue::passed_earlier.
   std::set<std::string> passed_earlier{};
+  std::uint32_t setbacks = 0;  // how often members that had passed have ended, and left none with the version
   // Report::groups whose first stage had passed when one of their members lost its place.
   std::set<std::string> proven_groups{};
   // The other groups that have lost a member: the Unix time of the last orderly end in milliseconds or 0, how many
@@ -232,6 +233,7 @@ struct Plan {
     field("largest_stage", largest_stage);
     field("ended_unhealthy", ended_unhealthy);
     field("passed_earlier", passed_earlier);
+    field("setbacks", setbacks);
     field("proven_group", proven_groups);
     field("missed_group", missed_groups);
     field("interrupted_group", interrupted_groups);
