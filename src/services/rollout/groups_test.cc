@@ -1,6 +1,7 @@
 #include "services/rollout/groups.h"
 
 #include "services/rollout/fleet_test.h"
+#include "services/rollout/orders.h"
 #include "services/rollout/plan.h"
 
 namespace hearsay::services::rollout::test {
@@ -124,6 +125,15 @@ TEST_F(RolloutWithEndingGroup, a_skip_needs_no_wait_but_does_not_hide_that_the_c
   EXPECT_EQ(revise_plan(facts).missed_groups.size(), 1u);
   facts.members.at("e").report.has_turned_unhealthy = true;
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(RolloutWithEndingGroup, the_result_of_another_attempt_still_says_that_the_change_is_unproven) {
+  end("e");
+  end("f");
+  facts.present.halt = End{.failure = "it has failed"};
+  facts.present = run_after({"web/", ControlRollout::Action::resume}, facts, verdict()).value();
+  finish("abcd");
+  EXPECT_TRUE(verdict().rollout.line().starts_with("done: one of its changes has not passed a stage"));
 }
 
 TEST_F(RolloutWithEndingGroup, an_urgent_fix_waits_for_no_new_machine) {

@@ -17,7 +17,11 @@ Run next_attempt(Run run, Facts facts, ControlRollout::Action by) {
   run.orders.departed.clear();
   run.halt.reset();
   facts.version_age = {};
-  if (!facts.is_present_good()) run.plan = make_plan(facts);
+  if (facts.is_present_good()) return run;
+  const Plan before = run.plan.value_or(Plan{});
+  run.plan = make_plan(facts);
+  // Nobody waits for these groups again, but the result must still say if they have not passed.
+  for (const auto& [group, ended_at] : before.missed_groups) run.plan->missed_groups[group] = 0;
   return run;
 }
 
