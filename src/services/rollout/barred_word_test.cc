@@ -72,7 +72,9 @@ TEST_F(BarredInSoak, it_is_not_said_to_be_down_while_its_agent_runs) {
   EXPECT_EQ(verdict().failure.failure,
             "a lost its permission after it had begun to apply the version, and its agent has restarted without "
             "confirming a clean rollback");
-  barred.is_agent_up = false;
+  barred.has_said_farewell = true;
+  EXPECT_TRUE(verdict().failure.failure.contains("its agent has ended"));
+  barred.is_agent_up = barred.has_said_farewell = false;
   EXPECT_TRUE(verdict().failure.failure.ends_with("and is now down or revoked"));
 }
 

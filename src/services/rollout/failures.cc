@@ -90,6 +90,8 @@ std::string names_in_reason(const std::vector<std::string>& names) {
 // It says only what this node has seen, because the operator looks for the cause there.
 std::string how_it_fell_silent(const Participant& member) {
   const std::string when = " after it had begun to apply the version";
+  if (member.is_barred && member.has_said_farewell)
+    return " lost its permission" + when + ", and its agent has ended without confirming a clean rollback";
   if (member.is_barred && member.is_agent_up)
     return " lost its permission" + when + ", and its agent has restarted without confirming a clean rollback";
   if (member.is_barred) return " lost its permission" + when + ", and is now down or revoked";
