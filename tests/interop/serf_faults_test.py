@@ -126,8 +126,9 @@ def test_a_newcomer_with_a_name_that_is_taken_changes_nobodys_mind(mixed, name, 
     twin.launch()
     wait_until("the newcomer answers", twin.answers, 30)
     if kind == "serf":
-        # It gives in so soon that its gossip may miss both of our agents, so it also joins one of them.
-        twin.join(mixed.s1, mixed.h1)
+        # It gives in so soon that its gossip may miss both of our agents, so it also tries to join one of them. That
+        # comes first: Serf connects from another IP, so only a table with a single node shows who has sent it.
+        twin.join(mixed.h1, mixed.s1)
         # It asks all members who owns the name. Answers of hearsay agents count as well.
         wait_until("the newcomer gives in", lambda: not twin.is_running(), 30)
         assert "minority in name conflict resolution, quitting" in twin.log_text()
@@ -147,10 +148,10 @@ def test_a_newcomer_with_a_name_that_is_taken_changes_nobodys_mind(mixed, name, 
         assert {n: m["addr"] for n, m in viewer.members().items()} == before
         assert all(m["status"] == "alive" for m in viewer.members().values())
     assert not marks.deaths() and not marks.suspicions()
-    # The newcomer sends its alive message only four times before it gives in. Sometimes one of our agents misses all of
-    # them.
+    # An agent that the newcomer has not tried to join may miss all four of its alive messages.
     conflict = f"name conflict {name} known={before[name]} claimed={twin.address}"
-    assert any(conflict in agent.log_text() for agent in (mixed.h1, mixed.h2))
+    witnesses = [mixed.h1, mixed.h2] if policy == "refuse" else [mixed.h1]
+    assert any(conflict in agent.log_text() for agent in witnesses)
     # Serf logs the same conflict, and nothing else.
     for serf in (mixed.s1, mixed.s2):
         for line in unexpected_lines(serf, somebody_ended=False):
