@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 
 #include "services/rollout/own_view.h"
@@ -35,11 +36,13 @@ void add_suspects_among_late_members(const Context& context, const Facts& facts,
                        [&](const std::string& name) { return facts.member(name).presence == Presence::unsure; });
 }
 
-}  // namespace
-
-std::set<std::string> silent_members(const Context& context, const Facts& facts, const Verdicts& verdicts) {
+std::set<std::string> names_to_ask_about(const Context& context, const Facts& facts, const Verdicts& verdicts) {
   std::set<std::string> names;
-  if (!verdicts.late.lost.empty()) names.insert(verdicts.late.lost);
+  for (const Verdict* verdict : {&verdicts.present, &verdicts.late}) {
+    if (!verdict->lost.empty()) names.insert(verdict->lost);
+    // It may be a witness that has seen this one fall silent.
+    if (verdict->due == Verdict::Due::halt && verdict->failure.is_by_silence) names.insert(verdict->failure.member);
+  }
   for (const auto& [name, member] : facts.members) {
     if (member.lacks_result && member.presence == Presence::unsure) names.insert(name);
   }
@@ -55,9 +58,7 @@ std::set<std::string> silent_members(const Context& context, const Facts& facts,
   if (facts.misses_members) names.insert(facts.missed.begin(), facts.missed.end());
   names.insert(facts.own_unheard.begin(), facts.own_unheard.end());
   const Run& run = facts.present;
-  if (facts.is_present_good() || run.halt) return names;
-  if (!verdicts.present.lost.empty()) names.insert(verdicts.present.lost);
-  if (!run.plan) return names;
+  if (facts.is_present_good() || run.halt || !run.plan) return names;
   // A member that has just shut down still looks alive to a node that joins, and its witnesses may soon be gone,
   // too.
   const bool is_newcomer = context.now.steady - context.members.self_row().status_since < kReportWait;
@@ -74,6 +75,21 @@ std::set<std::string> silent_members(const Context& context, const Facts& facts,
   return names;
 }
 
+bool would_halt_by_silence(const Verdict& verdict, const std::string& name) {
+  return verdict.due == Verdict::Due::halt && verdict.failure.is_by_silence && verdict.failure.member == name;
+}
+
+}  // namespace
+
+SilentMembers silent_members(const Context& context, const Facts& facts, const Verdicts& verdicts) {
+  SilentMembers silent;
+  for (const std::string& name : names_to_ask_about(context, facts, verdicts)) {
+    silent[name] = {facts.member(name).presence,
+                    would_halt_by_silence(verdicts.present, name) || would_halt_by_silence(verdicts.late, name)};
+  }
+  return silent;
+}
+
 // Members take turns.
 std::vector<MemberId> MissedEnds::pick_witnesses(const Context& context, const Facts& facts) const {
   std::vector<MemberId> witnesses =
@@ -82,24 +98,24 @@ std::vector<MemberId> MissedEnds::pick_witnesses(const Context& context, const F
                            [&](MemberId id) { return asked_at_.contains(id) ? asked_at_.at(id) : Time::min(); });
   witnesses.resize(std::min(witnesses.size(), kWitnessesAsked));
   // At first, only a barred member itself knows how its trial has ended (own_end.h).
-  for (const std::string& name : silent_) {
+  for (const auto& [name, silence] : silent_) {
     const MemberId id = context.members.find(name);
     if (id.valid() && can_only_listen(context, facts.prefix, id)) witnesses.push_back(id);
   }
   return witnesses;
 }
 
-void MissedEnds::maybe_ask(Context& context, const Facts& facts, std::set<std::string> silent) {
-  const bool has_new_member = !std::ranges::includes(silent_, silent);
+void MissedEnds::maybe_ask(Context& context, const Facts& facts, SilentMembers silent) {
+  const bool has_news = !std::ranges::includes(silent_, silent);
   silent_ = std::move(silent);
   if (silent_.empty()) return asked_at_.clear();
-  if (!has_new_member && context.now.steady < due_) return;
-  pause_ = has_new_member ? kEndsPauseMin : std::min(2 * pause_, kEndsPauseMax);
+  if (!has_news && context.now.steady < due_) return;
+  pause_ = has_news ? kEndsPauseMin : std::min(2 * pause_, kEndsPauseMax);
   due_ = context.after(pause_);
 
   const std::string key = report_key(facts.prefix);
   wire::RolloutEnds request{key};
-  for (const std::string& name : silent_) {
+  for (const auto& [name, silence] : silent_) {
     if (request.members.size() < wire::RolloutEnds::kMembersMax) request.members.push_back({name});
   }
   const Bytes message = wire::encoded(request);

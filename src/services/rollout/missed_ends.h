@@ -5,7 +5,6 @@
 #pragma once
 
 #include <map>
-#include <set>
 #include <string>
 
 #include "services/rollout/judge.h"
@@ -13,19 +12,26 @@
 
 namespace hearsay::services::rollout {
 
+// What this node makes of a member's silence. If that changes, earlier answers about the member are outdated.
+struct Silence {
+  Presence presence = Presence::down;
+  bool would_halt = false;
+  auto operator<=>(const Silence&) const = default;
+};
+using SilentMembers = std::map<std::string, Silence>;
+
 // The members whose silence holds up or halts a rollout, or soon may, and of which this node knows no orderly end.
-std::set<std::string> silent_members(const component::Context& context, const Facts& facts,
-                                     const Verdicts& verdicts);
+SilentMembers silent_members(const component::Context& context, const Facts& facts, const Verdicts& verdicts);
 
 class MissedEnds {
  public:
-  // Asks a few members about these, if there is a new one among them, or after a pause that grows.
-  void maybe_ask(component::Context& context, const Facts& facts, std::set<std::string> silent);
+  // Asks a few members about these, if one of them is new or has changed, or after a pause that grows.
+  void maybe_ask(component::Context& context, const Facts& facts, SilentMembers silent);
 
  private:
   std::vector<MemberId> pick_witnesses(const component::Context& context, const Facts& facts) const;
 
-  std::set<std::string> silent_;
+  SilentMembers silent_;
   std::map<MemberId, Time> asked_at_;
   Duration pause_{};
   Time due_{};

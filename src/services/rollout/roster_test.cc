@@ -116,8 +116,17 @@ class RolloutRosterInTrial : public RolloutRoster {
     roster.refresh(context(), facts);
   }
   bool halts() const { return judge(facts).present.due == Verdict::Due::halt; }
-  std::set<std::string> asked_about() { return silent_members(context(), facts, judge(facts)); }
+  SilentMembers asked_about() { return silent_members(context(), facts, judge(facts)); }
 };
+
+TEST_F(RolloutRosterInTrial, the_others_are_asked_again_when_a_silence_would_halt_the_version) {
+  const SilentMembers while_it_was_up = asked_about();
+  ASSERT_TRUE(while_it_was_up.contains("n2")) << "to a newcomer, it may only look alive";
+  hear(table::DeadClaim{"n2", Incarnation{1}, "n3"});
+  roster.refresh(context(), facts);
+  EXPECT_TRUE(asked_about().at("n2").would_halt);
+  EXPECT_NE(asked_about().at("n2"), while_it_was_up.at("n2"));
+}
 
 TEST_F(RolloutRosterInTrial, only_the_members_own_word_about_the_same_run_explains_its_silence) {
   hear(table::DeadClaim{"n2", Incarnation{1}, "n3"});
