@@ -23,7 +23,8 @@ enum class Section : std::uint8_t {
   cluster = 10,
   failed = 11,
   forgotten_left = 12,
-  absent = 13
+  absent = 13,
+  stopped = 14
 };
 constexpr std::uint8_t kHasFacts = 1;
 constexpr std::uint8_t kLeft = 2;
@@ -83,6 +84,17 @@ void write_opinions(ByteWriter& out, const Heartbeat& message, Section kind) {
   });
 }
 
+void write_stopped(ByteWriter& out, const std::vector<StoppedMember>& stopped) {
+  if (stopped.empty()) return;
+  section(out, Section::stopped, [&] {
+    for (const StoppedMember& member : stopped) {
+      write_bounded_name(out, member.name);
+      out.u32(member.generation.value);
+      out.u32(member.silent_ms);
+    }
+  });
+}
+
 void write_payload(ByteWriter& out, const Heartbeat& message) {
   out.u8(kHearsayUserType);
   out.u8(static_cast<std::uint8_t>(message.type));
@@ -106,6 +118,7 @@ void write_payload(ByteWriter& out, const Heartbeat& message) {
   if (!message.addressee.empty()) section(out, Section::addressee, [&] { out.raw(message.addressee); });
   if (!message.cluster.empty()) section(out, Section::cluster, [&] { out.raw(message.cluster); });
   if (!message.absent.empty()) section(out, Section::absent, [&] { out.raw(message.absent); });
+  write_stopped(out, message.stopped);
   if (message.forgotten.empty()) return;
   section(out, Section::forgotten, [&] {
     for (const auto& member : message.forgotten) {
@@ -253,6 +266,9 @@ Decoded<void> decode_heartbeat(ByteView body, Heartbeat& into) {
         break;
       case Section::absent:
         into.absent = part.raw(bytes);
+        break;
+      case Section::stopped:
+        while (part.more()) into.stopped.push_back({part.name(), Incarnation{part.u32()}, part.u32()});
         break;
       case Section::forgotten_left:
         for (std::size_t i = 0; i < into.forgotten.size() && part.more(); ++i)

@@ -56,6 +56,14 @@ struct ForgottenMember {
 };
 inline std::size_t encoded_bytes(const ForgottenMember& member) { return 1 + member.name.size() + 4 + 1; }
 
+// A member that has said farewell in this generation, and still counts as up. Layout: name (length u8), generation
+// u32, milliseconds since its counter last grew u32.
+struct StoppedMember {
+  std::string_view name;
+  Incarnation generation;
+  std::uint32_t silent_ms = 0;
+};
+
 struct Heartbeat {
   HearsayType type = HearsayType::beats;
   std::uint8_t version = kHeartbeatVersion;
@@ -84,6 +92,8 @@ struct Heartbeat {
   std::vector<std::string_view> failed{};
   // Section 13: the members that the sender seeks (join_reply, absent_members.h).
   ByteView absent{};
+  // Section 14: the members among `entries` that have shut down (join_reply).
+  std::vector<StoppedMember> stopped{};
 
   // Empties all sections; vectors keep their capacity.
   void clear() {
@@ -92,6 +102,7 @@ struct Heartbeat {
     opinions.clear();
     forgotten.clear();
     failed.clear();
+    stopped.clear();
     absent = {};
     reason = addressee = cluster = {};
     interval_ms = 0;

@@ -38,6 +38,18 @@ Bytes bytes_of(const Heartbeat& message) {
   return bytes;
 }
 
+TEST(HeartbeatWire, the_members_that_have_shut_down_read_back) {
+  Heartbeat message = example();
+  message.stopped = {{"n7", {2}, 12'500}};
+  const Bytes bytes = bytes_of(message);
+  Heartbeat back;
+  ASSERT_TRUE(decode_heartbeat(ByteView(bytes).subspan(3), back));
+  ASSERT_EQ(back.stopped.size(), 1u);
+  EXPECT_EQ(back.stopped[0].name, "n7");
+  EXPECT_EQ(back.stopped[0].generation, Incarnation{2});
+  EXPECT_EQ(back.stopped[0].silent_ms, 12'500u);
+}
+
 TEST(HeartbeatWire, reads_back_from_datagrams_and_streams) {
   const Heartbeat message = example();
   const Bytes datagram = bytes_of(message);

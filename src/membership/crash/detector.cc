@@ -414,6 +414,7 @@ void Detector::tell_on(Context& context, const Outcome& outcome) {
   base::ByteWriter writer(encoded_);
   const bool restarts = claim.evidence.source == Evidence::Source::restarts;
   if (const auto* excuse = std::get_if<table::ExcuseClaim>(&claim.body)) {
+    if (claim.kind == table::Claim::Kind::before_join) return;
     wire::encode(writer, wire::Excuse{claim.evidence.accuser, excuse->name, excuse->incarnation, restarts});
     // It has its own subject, so that it does not replace an accusation.
     context.rumors.push(broadcast::RumorClass::membership, broadcast::Audience::hearsay,

@@ -60,7 +60,10 @@ class HeartbeatProtocol final : public MembershipProtocol {
     join_.on_command(context, join, quiet);
   }
   void leave(Context& context, CommandId id) override { leave_.on_command(context, id); }
-  void on_shutdown(Context& context) override { heartbeats_.say_farewell_to_newcomers(context); }
+  void on_shutdown(Context& context) override {
+    exchange_.introduce_newcomers(context);
+    heartbeats_.say_farewell_to_newcomers(context);
+  }
   Result<void> set_meta(Context& context, Bytes meta) override;
   void manage_keys(Context& context, const hearsay::ManageKeys& command) override {
     key_rounds_->on_command(context, command);

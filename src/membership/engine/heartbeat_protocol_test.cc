@@ -340,6 +340,35 @@ TEST_P(HeartbeatProtocolTest, members_that_stop_in_order_fail_without_a_majority
   for (const char* name : {"n3", "n4", "n5"}) EXPECT_EQ(link.status(0, name), "failed");
 }
 
+TEST_P(HeartbeatProtocolTest, a_newcomer_declares_a_member_that_had_shut_down_failed_when_the_others_do) {
+  Config voting = config();
+  voting.heartbeat.verdict = VerdictRule::majority;
+  voting.heartbeat.detector = DetectorKind::timeout;
+  start(3, voting);
+  link.command(2, Goodbye{CommandId{7}});
+  link.kill(2);
+  link.pass(seconds(10));
+  link.add(voting, 4, {.aead = &aead, .nonces = &nonces});
+  link.join(3, 1);
+  int seconds_apart = 0;
+  for (int second = 0; second < 90; ++second) {
+    link.pass(seconds(1));
+    if ((link.status(0, "n3") == "failed") != (link.status(3, "n3") == "failed")) ++seconds_apart;
+  }
+  EXPECT_EQ(link.status(3, "n3"), "failed");
+  EXPECT_LE(seconds_apart, 2);
+}
+
+TEST_P(HeartbeatProtocolTest, a_seed_that_shuts_down_tells_the_others_of_its_newcomer) {
+  start(3, config());
+  link.add(config(), 4, {.aead = &aead, .nonces = &nonces});
+  link.join(3, 1);
+  link.cut(3);
+  link.command(0, Goodbye{CommandId{7}});
+  link.kill(0);
+  for (const std::size_t node : {1u, 2u}) EXPECT_EQ(link.status(node, "n4"), "alive");
+}
+
 TEST_P(HeartbeatProtocolTest, without_a_majority_the_instances_of_a_silent_member_are_out_until_it_is_heard) {
   Config voting = config();
   voting.heartbeat.verdict = VerdictRule::majority;

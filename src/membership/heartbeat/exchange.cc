@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "membership/broadcast/peer_picker.h"
+#include "membership/component/introductions.h"
 
 namespace hearsay::heartbeat {
 
@@ -153,6 +154,13 @@ void Exchange::tell_facts(Context& context, const Address& peer, std::span<const
     bytes += context.config.packet_bytes;
     send(context, peer, beats);
   }
+}
+
+void Exchange::introduce_newcomers(Context& context) {
+  const auto [newcomers, listeners] = component::pick_introductions(context);
+  std::vector<std::string_view> names;
+  for (const MemberId newcomer : newcomers) names.push_back(context.members.name(newcomer));
+  for (const MemberId listener : listeners) tell_facts(context, context.members.address(listener), names);
 }
 
 void Exchange::tell_forgotten(Context& context, const Address& peer, std::span<const std::string_view> names) {

@@ -30,6 +30,8 @@ class Exchange {
   // An echo was asked for by a node that we do not know.
   void on_stranger(component::Context& context, const component::Origin& origin, const wire::Heartbeat& echo);
   void on_outcome(component::Context& context, const component::Outcome& outcome);
+  // This node shuts down (component/introductions.h).
+  void introduce_newcomers(component::Context& context);
   void on_time(component::Context& context);
   // Something other than a counter has changed: the next round comes within one interval.
   void hurry(const component::Context& context);

@@ -16,6 +16,35 @@ std::uint32_t interval_ms(const Config& config) {
   return static_cast<std::uint32_t>(slowest_interval(config.heartbeat) / milliseconds(1));
 }
 
+// A newcomer would otherwise take them for running members, and pass them on to the next one. Where machines are
+// replaced faster than a silence becomes a failure, they would soon be most of its table.
+void add_stopped_members(const Context& context, HeartbeatTable& heartbeats, wire::Heartbeat& reply) {
+  const table::MemberTable& members = context.members;
+  for (const MemberId id : members.order()) {
+    if (!members.has_said_farewell(id) || !table::is_up(members.row(id).verdict)) continue;
+    const auto silent_ms = (context.now.steady - heartbeats.at(id).last) / milliseconds(1);
+    reply.stopped.push_back({members.name(id), Incarnation{members.row(id).incarnation},
+                             static_cast<std::uint32_t>(std::clamp<std::int64_t>(silent_ms, 0, UINT32_MAX))});
+  }
+}
+
+void take_stopped_member(Context& context, HeartbeatTable& heartbeats, const Origin& origin,
+                         std::string_view teller, const wire::StoppedMember& stopped) {
+  const MemberId id = context.members.find(stopped.name);
+  if (!id.valid() || context.members.has_said_farewell(id)) return;
+  // As news, it would renew the excuse on all members with each join.
+  table::Claim claim{.body = table::ExcuseClaim{stopped.name, stopped.generation},
+                     .evidence = {},
+                     .kind = table::Claim::Kind::before_join};
+  const Duration silent_for = milliseconds(stopped.silent_ms);
+  claim.evidence.source = Evidence::Source::restarts;
+  claim.evidence.accuser = teller;
+  claim.evidence.heard_from = origin.from;
+  claim.evidence.silent_for = silent_for;
+  if (context.submit(std::move(claim)).accepted() && context.members.row(id).last_contact == Time{})
+    heartbeats.at(id).last = context.now.steady - silent_for;
+}
+
 }  // namespace
 
 StreamId JoinRequest::introduce(Context& context, const Address& peer, std::string_view node) {
@@ -102,6 +131,7 @@ void JoinRequest::welcome(Context& context, StreamId stream, std::string_view na
       reply.failed.push_back(context.members.name(id));
     }
   }
+  add_stopped_members(context, *heartbeats_, reply);
   const auto over = newcomer.valid() ? std::nullopt : heartbeats_->forgotten().life_of(name);
   if (over) reply.entries.push_back({name, *over, 0, 0, true});  // the newcomer begins above it
   // A node that has restarted must refuse old news of them, too.
@@ -127,6 +157,8 @@ void JoinRequest::on_request(Context& context, const Origin& origin, const wire:
 
 void JoinRequest::on_answer(Context& context, const Origin& origin, const wire::Heartbeat& reply) {
   heartbeats_->hear(context, origin, reply);
+  for (const wire::StoppedMember& stopped : reply.stopped)
+    take_stopped_member(context, *heartbeats_, origin, reply.sender, stopped);
 }
 
 }  // namespace hearsay::heartbeat

@@ -8,6 +8,7 @@
 // leaving. That one may not have told the others of it yet.
 #pragma once
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -20,7 +21,7 @@ namespace hearsay::heartbeat {
 // Rounds of silence before the first join, and between two joins.
 inline constexpr int kSilentRoundsMax = 8;
 inline constexpr int kRoundsBetweenJoins = 2;
-// A table does not say who has just shut down, so one member may not be enough.
+// The peer may not have heard yet that some have shut down, so one member may not be enough.
 inline constexpr std::size_t kUnheardJoinsMax = 3;
 
 class Rejoin {
@@ -31,14 +32,16 @@ class Rejoin {
   void on_outcome(const component::Context& context, const component::Outcome& outcome) {
     const table::MemberTable& members = context.members;
     if (!outcome.accepted() || !members.contains(outcome.member) || members.arrival().joined_at == kNever) return;
-    if (members.row(outcome.member).last_contact != Time{} && !is_running(members, outcome.member))
-      has_lost_contact_ = true;
+    const bool was_heard = outcome.member == first_peer_ || members.row(outcome.member).last_contact != Time{};
+    if (was_heard && !is_running(members, outcome.member)) has_lost_contact_ = true;
   }
 
   // Call it when the table has the answer.
   void on_join_answer(component::Context& context, std::string_view peer) {
     const MemberId id = context.members.find(peer);
-    if (std::exchange(has_joined_, true) || (id.valid() && is_running(context.members, id))) return;
+    if (std::exchange(has_joined_, true)) return;
+    first_peer_ = id;
+    if (id.valid() && is_running(context.members, id)) return;
     if (table::is_up(context.members.self_row().verdict)) join_unless_heard(context);
   }
 
@@ -78,14 +81,19 @@ class Rejoin {
     for (const MemberId id : unheard) context.out.join({component::join_target(members, id)});
   }
 
+  // A member that has said farewell may be back without knowing this node, but it is the last choice.
   // REQUIRES: another member is up.
   MemberId next_peer(const table::MemberTable& members) {
+    const auto is_running_peer = [&](MemberId id) { return !members.is_self(id) && is_running(members, id); };
+    const bool has_running_peer = std::ranges::any_of(members.order(), is_running_peer);
     for (;;) {
       const MemberId id = members.order()[next_++ % members.order().size()];
-      if (!members.is_self(id) && table::is_up(members.row(id).verdict)) return id;
+      if (is_running_peer(id)) return id;
+      if (!has_running_peer && !members.is_self(id) && table::is_up(members.row(id).verdict)) return id;
     }
   }
 
+  MemberId first_peer_;  // it has answered the first join, which does not count as a contact in the table
   Time heard_{};
   Time joined_{};
   std::size_t next_ = 0;

@@ -1,8 +1,4 @@
-// Passes on the latest joins when this node shuts down.
-//
-// A seed may be the only member that knows of a newcomer, and its rumors end with its process. The others would
-// then shut down without a farewell to the newcomer, and without handing their writes over to it. A leave needs
-// none of this, because it gossips for seconds.
+// Passes on the latest joins when this node shuts down (component/introductions.h).
 #pragma once
 
 #include "membership/component/context.h"

@@ -68,9 +68,10 @@ enum class Trust : std::uint8_t {
 
 struct Claim {
   enum class Kind : std::uint8_t {
-    news,   // received from a peer, or found by this node
-    own,    // about this node, by itself
-    known,  // known to all that we could tell, so it is not gossiped
+    news,         // received from a peer, or found by this node
+    own,          // about this node, by itself
+    known,        // known to all that we could tell, so it is not gossiped
+    before_join,  // an ExcuseClaim that the others heard before this node joined, so it is not gossiped
     // The following are only for AliveClaim.
     missed,      // a member of this node's last run that was not heard since: it is added as dead, and not gossiped
     remembered,  // the same, of another zone: it is added as unreachable

@@ -297,7 +297,8 @@ Outcome MemberTable::apply(Now now, const Claim& claim, const ExcuseClaim& excus
   const bool echo = held != excuses_.end() && now.steady - held->second.heard < kExcuseEchoes;
   if (!is_up(row.verdict) || row.incarnation != excuse.incarnation.value || echo)
     return outcome(Kind::stale, claim, id);
-  excuses_[id.index] = {now.steady, claim.evidence.source == Evidence::Source::restarts};
+  const Time heard = now.steady - claim.evidence.silent_for;  // only an answer to a join dates it back
+  excuses_[id.index] = {heard, claim.evidence.source == Evidence::Source::restarts};
   Outcome result = outcome(Kind::accepted, claim, id);
   result.what = What::excused;
   return result;
