@@ -27,6 +27,8 @@ constexpr Duration kFactsAgeMax = std::chrono::minutes(1);
 constexpr Duration kWriteAgain = std::chrono::seconds(5);
 // For a halt by silence. Other members may know of an orderly end (missed_ends.h).
 constexpr Duration kAnswersWait = std::chrono::seconds(2);
+// The node that wrote the version writes the records first.
+constexpr Duration kWriterWait = std::chrono::seconds(3);
 constexpr Duration kUnwrittenMax = std::chrono::seconds(15);
 
 // A node without `join` is a complete cluster by itself. When others find it, their records are still on the way
@@ -41,6 +43,10 @@ bool was_just_found(const Context& context, Time compared_at) {
       first_came = std::min(first_came, row.status_since);
   }
   return first_came != kNever && compared_at < first_came;
+}
+
+bool may_be_running(const table::MemberTable& members, MemberId id) {
+  return id.valid() && table::is_up(members.row(id).verdict) && !members.has_said_farewell(id);
 }
 
 Duration age_of(const Context& context, WallTime written) {
@@ -285,9 +291,13 @@ std::optional<Duration> Tracker::delay(const Context& context) const {
   unsigned before = 0;
   for (const MemberId id : context.members.order()) {
     if (context.members.is_self(id)) break;
-    if (table::is_up(context.members.row(id).verdict) && may_write(id)) ++before;
+    if (may_be_running(context.members, id) && may_write(id)) ++before;
   }
-  return std::chrono::seconds(3 + std::bit_width(before));
+  // Where machines are replaced, the writer is soon gone, and the facts would change during each wait for it. A
+  // node that has just started still waits, because reports may be on their way.
+  const bool takes_over = !is_halt && facts_.present.plan && uptime_of(context) >= kRecordsWait &&
+                          !may_be_running(context.members, context.members.find(written_.writer));
+  return (takes_over ? kReview : kWriterWait) + std::chrono::seconds(std::bit_width(before));
 }
 
 void Tracker::write_records(Context& context) {

@@ -195,6 +195,10 @@ TEST(Swarm, seeds_of_replaced_fleets_that_once_failed_do_not_fail_again) {
       {1301482, "each turn went to the oldest machine, which ended before it had begun"},
       {1306449, "after a return to the first stage, the old machines kept their places"},
       {1302852, "the last member that had passed always ended before the result was recorded"},
+      {1409565, "a node had long been asking about a member, and did not ask again when that one left"},
+      {1408503, "a late member waited behind members that had shut down before it joined"},
+      {1409866, "a seed shut down before it had told the others of its newcomer"},
+      {1414992, "the writer was gone, and the facts changed during each wait for it"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(replaced_fleet_plan(seed), why);
 }
