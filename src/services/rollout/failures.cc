@@ -5,7 +5,7 @@
 #include <ranges>
 
 #include "base/listed.h"
-#include "services/rollout/plan.h"
+#include "services/rollout/shutdown_limit.h"
 #include "services/rollout/trial.h"
 
 namespace hearsay::services::rollout {

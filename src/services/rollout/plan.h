@@ -16,10 +16,6 @@ Plan make_plan(const Facts& facts);
 // The plan as it should be now. REQUIRES: there is one, and `queue` is its planned_queue().
 Plan revise_plan(const Facts& facts, const Queue& queue);
 inline Plan revise_plan(const Facts& facts) { return revise_plan(facts, planned_queue(facts)); }
-// How many members may shut down during their trial before the version is blamed. REQUIRES: as for revise_plan().
-std::size_t shutdowns_allowed(const Facts& facts, const Queue& queue);
-// The same for a group that has lost this many members in their trial, and is still in its first stage.
-std::size_t shutdowns_allowed_in_group(const Facts& facts, const Queue& queue, std::size_t interrupted);
 // Whether other members are up, but the plan has none of them. REQUIRES: as for revise_plan().
 bool is_left_to_newcomers(const Facts& facts, const Queue& queue, const std::string& self);
 // The present plan, in which members that had gone and are up again count. REQUIRES: there is one.
