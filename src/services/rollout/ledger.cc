@@ -18,8 +18,7 @@ Plan head_of_plan(const KvEntry& plan) {
 }
 
 std::uint64_t began_ms_of(const KvEntry& plan) {
-  const auto written =
-      static_cast<std::uint64_t>(plan.version.written().time_since_epoch() / std::chrono::milliseconds(1));
+  const std::uint64_t written = unix_ms_of(plan.version.written());
   const std::uint64_t began = head_of_plan(plan).began_ms;
   return began == 0 ? written : std::min(began, written);
 }

@@ -103,10 +103,6 @@ Presence presence_without_result(const Participant& member, Duration absent_for)
   return member.is_barred || absent_for < kReportWait ? Presence::unsure : Presence::down;
 }
 
-bool has_started_since(const Report& report, WallTime time) {
-  return std::cmp_greater_equal(report.started, time.time_since_epoch() / std::chrono::milliseconds(1));
-}
-
 // A new machine has had no turn, so only its first start tells it from its successor. Release 0.4 reports neither.
 bool has_lost_disk(const Report& before, const Report& after) {
   if (after.format < kReportFormat) return false;
@@ -198,7 +194,7 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   const Status status = id.valid() ? table::status_of(members.row(id)) : Status::left;
   member.has_left = status == Status::left;
   member.is_leaving = status == Status::leaving;
-  member.is_younger_than_version = has_started_since(member.report, context.now.wall - facts.written_ago);
+  member.is_younger_than_version = member.report.started >= unix_ms_of(context.now.wall - facts.written_ago);
   member.is_in_unmet_zone = is_in_unmet_zone(members, id);
   if (!id.valid()) member.is_reporting = false;
   // The report of a barred member is dropped, so only those without one need the look-up.

@@ -80,6 +80,7 @@ class Session {
   // session_turns.cc
   void keep_unknown_failure(const Facts& facts);
   void update_fallback(const Input& in);
+  bool is_taking_first_files() const;
   bool has_missed_first_files(const Input& in) const;
   void take_first_files(const Input& in);
   void begin_without_turn(const Input& in, const Run& run);

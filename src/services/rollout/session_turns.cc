@@ -50,11 +50,14 @@ void Session::update_fallback(const Input& in) {
   if (report_.fallback.empty() && !good.empty()) take_first_files(in);
 }
 
+bool Session::is_taking_first_files() const {
+  return has_taken_good_ && report_.is_new && report_.phase == Phase::applying;
+}
+
 // Another version has become the last good one before it had fetched its first files, so the cluster has them no
 // more.
 bool Session::has_missed_first_files(const Input& in) const {
-  const bool is_taking_them = has_taken_good_ && report_.is_new && report_.phase == Phase::applying;
-  return is_taking_them && in.step.done.empty() && !in.facts.good.version.empty() &&
+  return is_taking_first_files() && in.step.done.empty() && !in.facts.good.version.empty() &&
          !in.facts.is_good(report_.tried);
 }
 
@@ -93,8 +96,7 @@ bool Session::follows_late_turns(const Input& in) const {
 // If the commands fail with the last good version, the machine is probably still booting. In a turn, their first
 // failure would halt the next version.
 bool Session::awaits_first_commands(const Input& in) const {
-  const bool is_taking_good = has_taken_good_ && report_.is_new && report_.phase == Phase::applying;
-  return is_taking_good && in.step.not_ready.empty() && in.now - since_ < recovery_time(in.step) &&
+  return is_taking_first_files() && in.step.not_ready.empty() && in.now - since_ < recovery_time(in.step) &&
          !in.facts.shown().orders.is_at_once;
 }
 
