@@ -177,3 +177,22 @@ def test_members_with_a_tag_have_a_first_stage_of_their_own(fleet, tmp_path):
     said = run(agents[0], f"file put {tmp_path}/db --as web/db --tag role=db --wait applied", 1)
     assert "halted in stage 2 of 2" in said
     assert sorted(seen(one) for one in databases) == ["", "", "bad"]
+
+
+def test_a_file_that_no_member_can_try_gets_a_warning(fleet, tmp_path):
+    n1 = fleet.add("--tag", "role=web")
+    (tmp_path / "conf").write_text("1")
+    assert "warning" not in run(n1, f"file put {tmp_path}/conf --as web/conf --tag role=web")
+    assert "no member that is up matches --tag" in run(n1, f"file put {tmp_path}/conf --as web/db --tag role=db")
+
+
+def test_a_member_in_more_groups_than_the_limit_still_takes_its_files(fleet, tmp_path):
+    tags = [f"t{number}=1" for number in range(7)]
+    n1 = fleet.add(*[word for tag in tags for word in ("--tag", tag)])
+    (tmp_path / "conf").write_text("1")
+    for subset in range(1, 67):
+        where = " ".join(f"--tag {tag}" for bit, tag in enumerate(tags) if subset >> bit & 1)
+        run(n1, f"file put {tmp_path}/conf --as web/{subset} {where}")
+    fleet.sync(n1, kind="file", then="true")
+    fleet.settle()
+    assert (n1.home / "web/66").read_text() == "1"

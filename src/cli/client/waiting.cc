@@ -17,14 +17,13 @@ bool is_share(const std::optional<std::string>& wait) {
   return wanted && wanted->percent;
 }
 
-// The agent would log a refused request, which the user has never made.
+}  // namespace
+
 bool may_read_members(const ApiClient& client) {
   const auto access = client.call(api::kGetAccess);
   const auto allows_it = [](const std::string& permission) { return permission == "*" || permission == "members"; };
   return access && (access->change || std::ranges::any_of(access->read, allows_it));
 }
-
-}  // namespace
 
 void add_waiting_options(CLI::App& app, WaitingOptions& options, const std::string& help) {
   auto* wait = app.add_option("--wait", options.wait, help)->type_name("SHARE");

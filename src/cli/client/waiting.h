@@ -38,5 +38,7 @@ int report_waiting(Terminal& terminal, std::string_view command, const std::opti
 // A share such as "all" counts only the members that are up. Call this when it is reached, to name the others,
 // or to say that the agent is without its cluster.
 void warn_of_uncounted(Terminal& terminal, const std::optional<std::string>& wait, const ClientOptions& agent);
+// Ask this before a look at the members that the user has not asked for, because the agent would log a refusal.
+bool may_read_members(const ApiClient& client);
 
 }  // namespace hearsay::cli

@@ -210,6 +210,18 @@ RolloutWait for_contents(RolloutWait wait, const ApiClient& client, const std::s
   return wait;
 }
 
+// The tag may be mistyped. If it is not, a rollout could pass without any member that has tried this file.
+void warn_if_for_nobody(const ApiClient& client, const Tags& where, Terminal& terminal) {
+  if (where.empty() || !may_read_members(client)) return;
+  const auto running = client.call(api::kListMembers, {.status = {"alive", "suspect"}});
+  const services::files::Record record{.contents = {}, .where = where};
+  const auto gets_it = [&](const api::Member& member) { return is_wanted(record, member.tags); };
+  if (!running || std::ranges::any_of(running->members, gets_it)) return;
+  terminal.err(
+      "warning: no member that is up matches --tag, so none can try this file; a new machine that matches takes it "
+      "at once\n");
+}
+
 int run_file_put(const ApiClient& client, const FilePutOptions& options, Terminal& terminal) {
   const auto failed = [&](const Error& error) { return report(terminal, "file put", error); };
   auto source = options.path == "-" ? transfer::Source::standard_input() : transfer::Source::open(options.path);
@@ -226,6 +238,7 @@ int run_file_put(const ApiClient& client, const FilePutOptions& options, Termina
   if (!rollout) return failed(rollout.error());
   const auto sha256 = upload(client, options, *plan, *std::move(source), terminal);
   if (!sha256) return failed(sha256.error());
+  warn_if_for_nobody(client, plan->where, terminal);
   if (*rollout)
     return for_contents(**rollout, client, name, *sha256).follow(client, "file put", options.json, terminal);
   return await_announced(client, "file put", name, options, *timeout, terminal);

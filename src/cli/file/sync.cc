@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include <CLI/CLI.hpp>
+#include <format>
 #include <map>
 #include <tuple>
 
@@ -144,19 +145,23 @@ Readiness readiness_of_contents(const ApiClient& client, const std::string& pref
   return {"it cannot get " + wanted.waits_for + ": " + wanted.error, true};
 }
 
-Readiness readiness_for(const ApiClient& client, const std::string& prefix, const Files& next, const Files& good) {
+Readiness readiness_for(const ApiClient& client, const std::string& prefix, DirSync& sync, const Files& next,
+                        const Files& good) {
   const auto own = client.call(api::kGetTags);
   if (!own) return {"it is waiting for " + own.error().cause};
   if (is_for_others(next, good, own->tags)) return {.is_excluded = true};
-  std::vector<std::string> groups = groups_of_changes(next, good, own->tags);
-  if (groups.size() > kRolloutGroupsMax)
-    return {"its files have more than " + std::to_string(kRolloutGroupsMax) + " different sets of --tag", true};
   Readiness readiness = readiness_of_contents(client, prefix, next);
-  readiness.groups = std::move(groups);
+  std::vector<std::string> groups = groups_of_changes(next, good, own->tags);
+  if (groups.size() > kRolloutGroupsMax && readiness.waits_for.empty())
+    sync.print_message(
+        std::format("its files have {} different sets of --tag, but only {} get a first stage of "
+                    "their own; the others share one",
+                    groups.size(), kRolloutGroupsMax - 1));
+  readiness.groups = with_surplus_merged(std::move(groups));
   return readiness;
 }
 
-StagedSource staged_files(const ApiClient& client, const std::string& prefix, const DirSync& sync,
+StagedSource staged_files(const ApiClient& client, const std::string& prefix, DirSync& sync,
                           FileContents& contents) {
   const auto lacks_part = [&](const Files& announcements, const Tags& tags) {
     return std::ranges::any_of(announcements, [&](const auto& file) {
@@ -167,7 +172,7 @@ StagedSource staged_files(const ApiClient& client, const std::string& prefix, co
     });
   };
   return {"file sync", std::string(kFileKeyPrefix) + prefix,
-          [&](const Files& next, const Files& good) { return readiness_for(client, prefix, next, good); },
+          [&](const Files& next, const Files& good) { return readiness_for(client, prefix, sync, next, good); },
           [&](const Files& values) { return held_files(client, prefix, values); }, lacks_part};
 }
 
