@@ -423,6 +423,14 @@ TEST_F(RolloutSession, a_version_becomes_the_fallback_even_if_the_next_one_comes
   EXPECT_EQ(run_without_agent(11), "new");
 }
 
+TEST_F(RolloutSession, a_replaced_version_is_kept_until_the_next_turn_unless_the_service_breaks) {
+  run(40);
+  facts.present = {"newer", "4", Plan{"newer", "1", {"b", "a", "c", "d", "e", "f"}}};
+  EXPECT_EQ(run(5), "new");
+  unhealthy = "web is critical";
+  EXPECT_EQ(run(2), "old");
+}
+
 TEST_F(RolloutSession, a_member_that_stays_unhealthy_with_the_last_good_version_says_so) {
   run(5);
   unhealthy = "web is critical";

@@ -34,9 +34,11 @@ void Session::update_fallback(const Input& in) {
   }
   const Verdict& present = in.verdicts.present;
   const bool is_over = present.course == Verdict::Course::go_back || in.facts.is_present_good();
-  // It keeps a replaced version only to spare itself a change before the next one, which nobody can try now.
-  const bool waits_in_vain = report_.passed != in.facts.present.version && present.has_nobody_to_try;
-  if ((is_over || waits_in_vain) && report_.passed != good) report_.passed.clear();
+  // It keeps a replaced version only to spare itself a change before the next one. That is pointless if nobody can
+  // try the next one, and harmful if the service is broken meanwhile.
+  const bool is_worth_keeping =
+      report_.passed == in.facts.present.version || (!present.has_nobody_to_try && in.step.unhealthy.empty());
+  if ((is_over || !is_worth_keeping) && report_.passed != good) report_.passed.clear();
 
   const bool has_own_files = report_.tried.empty() && !report_.has.empty() && report_.has != good;
   if (report_.fallback.empty() && has_own_files) {
