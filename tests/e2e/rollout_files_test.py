@@ -1,5 +1,6 @@
 """`file sync --stages` on real agents."""
 import hashlib
+from concurrent.futures import ThreadPoolExecutor
 
 from support.cluster import wait_until
 from support.fleet import has, rollout, run, seen
@@ -196,3 +197,21 @@ def test_a_member_in_more_groups_than_the_limit_still_takes_its_files(fleet, tmp
     fleet.sync(n1, kind="file", then="true")
     fleet.settle()
     assert (n1.home / "web/66").read_text() == "1"
+
+
+def test_a_file_for_nobody_does_not_count_as_applied_when_other_changes_pass(fleet, tmp_path):
+    n1, n2 = fleet.add(), fleet.add()
+    (tmp_path / "conf").write_text("1")
+    run(n1, f"file put {tmp_path}/conf --as web/conf --wait 2")
+    for one in (n1, n2):
+        fleet.sync(one, kind="file", then=f"while test -e {tmp_path}/held; do sleep 0.1; done")
+    fleet.settle()
+    (tmp_path / "held").touch()
+    (tmp_path / "conf").write_text("2")
+    run(n1, f"file put {tmp_path}/conf --as web/conf")
+    with ThreadPoolExecutor() as pool:
+        said = pool.submit(run, n1, f"file put {tmp_path}/conf --as web/db --tag role=typo --wait applied", 1)
+        wait_until("the file is put", lambda: "web/db" in run(n1, "file list"), 30)
+        (tmp_path / "held").unlink()
+    assert "no member matches --tag, so none has applied web/db" in said.result()
+    assert has(n2) == "2"

@@ -22,6 +22,9 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::uint64_t kCopiesToldFrom = 100'000;  // bytes; below, the hashes distort the count
+constexpr const char* kForNobodyWarning =
+    "warning: no member that is up matches --tag, so none can try this file; a new machine that matches takes it "
+    "at once\n";
 
 struct FilePutOptions : ClientOptions {
   std::string path;
@@ -210,16 +213,22 @@ RolloutWait for_contents(RolloutWait wait, const ApiClient& client, const std::s
   return wait;
 }
 
-// The tag may be mistyped. If it is not, a rollout could pass without any member that has tried this file.
-void warn_if_for_nobody(const ApiClient& client, const Tags& where, Terminal& terminal) {
-  if (where.empty() || !may_read_members(client)) return;
+// False if the agent does not tell.
+bool is_for_nobody(const ApiClient& client, const Tags& where) {
+  if (where.empty() || !may_read_members(client)) return false;
   const auto running = client.call(api::kListMembers, {.status = {"alive", "suspect"}});
   const services::files::Record record{.contents = {}, .where = where};
   const auto gets_it = [&](const api::Member& member) { return is_wanted(record, member.tags); };
-  if (!running || std::ranges::any_of(running->members, gets_it)) return;
-  terminal.err(
-      "warning: no member that is up matches --tag, so none can try this file; a new machine that matches takes it "
-      "at once\n");
+  return running && std::ranges::none_of(running->members, gets_it);
+}
+
+// A machine with the tag may still come during the rollout.
+std::optional<Error> error_if_still_for_nobody(const ApiClient& client, const std::string& name,
+                                               const Tags& where) {
+  if (!is_for_nobody(client, where)) return std::nullopt;
+  return Error{
+      Errc::not_found, "the rollout is done, but no member matches --tag, so none has applied " + printable(name),
+      "it is now a part of the last good version; if the tag is mistyped, put it again with the right one"};
 }
 
 int run_file_put(const ApiClient& client, const FilePutOptions& options, Terminal& terminal) {
@@ -238,10 +247,12 @@ int run_file_put(const ApiClient& client, const FilePutOptions& options, Termina
   if (!rollout) return failed(rollout.error());
   const auto sha256 = upload(client, options, *plan, *std::move(source), terminal);
   if (!sha256) return failed(sha256.error());
-  warn_if_for_nobody(client, plan->where, terminal);
-  if (*rollout)
-    return for_contents(**rollout, client, name, *sha256).follow(client, "file put", options.json, terminal);
-  return await_announced(client, "file put", name, options, *timeout, terminal);
+  const bool had_no_receiver = is_for_nobody(client, plan->where);
+  if (had_no_receiver) terminal.err(kForNobodyWarning);
+  if (!*rollout) return await_announced(client, "file put", name, options, *timeout, terminal);
+  RolloutWait wait = for_contents(**rollout, client, name, *sha256);
+  if (had_no_receiver) wait.why_unapplied = [&] { return error_if_still_for_nobody(client, name, plan->where); };
+  return wait.follow(client, "file put", options.json, terminal);
 }
 
 void declare_file_rollback(CLI::App& app, FilePutOptions& options) {

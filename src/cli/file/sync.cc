@@ -154,9 +154,9 @@ Readiness readiness_for(const ApiClient& client, const std::string& prefix, DirS
   std::vector<std::string> groups = groups_of_changes(next, good, own->tags);
   if (groups.size() > kRolloutGroupsMax && readiness.waits_for.empty())
     sync.print_message(
-        std::format("its files have {} different sets of --tag, but only {} get a first stage of "
-                    "their own; the others share one",
-                    groups.size(), kRolloutGroupsMax - 1));
+        std::format("its files have {} different sets of --tag, which is more than {}; so it may get some "
+                    "of their changes before those have passed on another member",
+                    groups.size(), kRolloutGroupsMax));
   readiness.groups = with_surplus_merged(std::move(groups));
   return readiness;
 }

@@ -234,6 +234,7 @@ class FollowedRollout {
             "if a member is gone for good: hearsay rollout skip " + printable(prefix_) + " NAME\n");
       is_unconfirmed_ = holders.is_agent_too_old;
     }
+    if (auto error = wait_.why_unapplied ? wait_.why_unapplied() : std::nullopt) return end(std::move(error));
     api::Rollout result = last_;
     if (is_return_to_last_good()) result.ended_in_trial.clear();  // they have ended in its earlier rollout
     print_(rollout_result(result) + rollout_remarks(result));

@@ -34,6 +34,8 @@ class RolloutWait {
   std::set<std::string> written_keys{};
   // Whether the command's own write is still in force under this prefix. Empty: it has written nothing.
   std::function<Result<bool>(const std::string& prefix)> is_still_written{};
+  // Asked when the version is done, which it may be by other changes alone. None: members have applied this one.
+  std::function<std::optional<Error>()> why_unapplied{};
 };
 
 }  // namespace hearsay::cli

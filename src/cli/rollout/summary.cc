@@ -150,7 +150,7 @@ std::string rollout_result(const api::Rollout& rollout) {
                                 ? "; " + std::to_string(spared.size()) + " of later stages did not get this one"
                                 : "";
   return have + " the version before" + later + "\n" +
-         (has_later_stages ? remark("later stages had already begun, so these have had it, too", ahead) : "") +
+         (has_later_stages ? remark("these have had it, too, in a later stage or an earlier attempt", ahead) : "") +
          remark("not back yet", members_not_back(rollout));
 }
 
@@ -193,7 +193,7 @@ std::string rollout_remarks(const api::Rollout& rollout) {
     text += "write a better version, or try this one again: hearsay rollout resume " + prefix + "\n";
   if (is_taken_back(rollout) && !rollout.good.empty() && !is_after_stages(rollout) &&
       prefix.starts_with(kFileKeyPrefix))
-    text += "to return to the last good file: hearsay file rollback NAME\n";
+    text += "to return to the last good file: hearsay file rollback NAME, or file delete if it is new\n";
   return text;
 }
 
