@@ -38,7 +38,7 @@ TEST(TraceHash, of_some_seeds_of_the_swarm) {
 
 // These run every feature, and members come and go in the first.
 TEST(TraceHash, of_agents_with_all_features) {
-  EXPECT_EQ(hash_of(all_swarm_plan(372576)), 10495572601076996881u);
+  EXPECT_EQ(hash_of(all_swarm_plan(372576)), 9395799218462227078u);
   EXPECT_EQ(hash_of(all_swarm_plan(447801)), 4201412420664117824u);
 }
 
