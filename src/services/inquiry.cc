@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "membership/component/errors.h"
+#include "wire/milliseconds.h"
 
 namespace hearsay::services {
 
@@ -21,11 +22,6 @@ bool is_finding(Source source) { return source == Source::refused || source == S
 const MemberChange* change_about(const Notice& notice, std::string_view member) {
   const auto* change = std::get_if<MemberChange>(&notice.body);
   return change != nullptr && change->member.name == member ? change : nullptr;
-}
-
-std::uint32_t whole_ms(Duration duration) {
-  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
-  return static_cast<std::uint32_t>(std::clamp<std::int64_t>(ms, 0, UINT32_MAX));
 }
 
 wire::EvidenceAnswer::What on_wire(What what) {
@@ -258,13 +254,13 @@ void Inquiry::on_message(Context& context, MemberId sender, const wire::Evidence
     answer.source = on_wire(evidence.source);
     answer.finding = finding_of(evidence.source);
     answer.incarnation = change.member.incarnation;
-    answer.age_ms = whole_ms(context.now.steady - best->at.steady);
+    answer.age_ms = wire::whole_ms(context.now.steady - best->at.steady);
     answer.direct_probes = evidence.direct_probes;
     answer.indirect_probes = evidence.indirect_probes;
     answer.nacks = evidence.nacks;
     answer.stream_probe_failed = evidence.stream_probe_failed;
     answer.local_health = evidence.local_health;
-    answer.silent_ms = whole_ms(evidence.silent_for);
+    answer.silent_ms = wire::whole_ms(evidence.silent_for);
     answer.accuser = evidence.accuser;
     const auto& names = is_finding(evidence.source) ? evidence.confirmers : evidence.helpers;
     answer.helpers.assign(names.begin(), names.end());

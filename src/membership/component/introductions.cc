@@ -8,8 +8,6 @@
 namespace hearsay::component {
 namespace {
 
-// For so long after its join, the others may not have heard of a member.
-constexpr Duration kJoinSpread = std::chrono::seconds(5);
 // Newcomers that are introduced can tell the others about the rest.
 constexpr std::size_t kIntroducedMax = 3;
 constexpr std::size_t kIntroducedToMax = 6;
@@ -29,7 +27,7 @@ std::vector<MemberId> newcomers_among(const Context& context, std::vector<Member
   const table::MemberTable& members = context.members;
   const auto joined_at = [&](MemberId id) { return members.row(id).status_since; };
   // Saved peers are as old as this node's own row.
-  const Time since = std::max(joined_at(members.self()), context.now.steady - kJoinSpread);
+  const Time since = std::max(joined_at(members.self()), context.now.steady - kNewcomerAge);
   std::erase_if(peers, [&](MemberId id) { return joined_at(id) <= since; });
   std::ranges::stable_sort(peers, std::greater(), joined_at);
   peers.resize(std::min(peers.size(), kIntroducedMax));

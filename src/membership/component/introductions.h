@@ -11,6 +11,9 @@
 
 namespace hearsay::component {
 
+// For so long after its join, the others may not have heard of a member.
+inline constexpr Duration kNewcomerAge = std::chrono::seconds(5);
+
 struct Introductions {
   std::vector<MemberId> newcomers;
   std::vector<MemberId> listeners;  // newcomers may be among them

@@ -10,4 +10,9 @@ inline bool seems_stopped(const table::MemberTable& members, Time now, MemberId 
   return members.row(id).refuses || members.is_excused(now, id);
 }
 
+// It counts as up, and has not said that it shuts down.
+inline bool may_be_running(const table::MemberTable& members, MemberId id) {
+  return id.valid() && table::is_up(members.row(id).verdict) && !members.has_said_farewell(id);
+}
+
 }  // namespace hearsay::component

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "membership/broadcast/peer_picker.h"
+#include "wire/milliseconds.h"
 
 namespace hearsay::crash {
 
@@ -16,10 +17,6 @@ constexpr std::uint32_t kCountedMax = 16;
 
 // A node that answers does so at once: a part of the time of a probe is enough.
 Duration answer_time(const Context& context) { return context.config.swim.probe_timeout / 5; }
-
-std::uint32_t whole_ms(Duration duration) {
-  return static_cast<std::uint32_t>(duration / std::chrono::milliseconds(1));
-}
 
 }  // namespace
 
@@ -71,9 +68,10 @@ std::optional<Duration> Confirmations::begin(Context& context, MemberId subject,
 void Confirmations::call(Context& context, Case& inquiry, MemberId member) {
   inquiry.probers.push_back({member});
   context.counters.add(Count::witnesses_called);
-  context.out.send_bare(component::direct_peer(context.members, member),
-                        wire::TcpProbeRequest{inquiry.number, context.config.name,
-                                              context.members.name(inquiry.subject), whole_ms(inquiry.patience)});
+  context.out.send_bare(
+      component::direct_peer(context.members, member),
+      wire::TcpProbeRequest{inquiry.number, context.config.name, context.members.name(inquiry.subject),
+                            wire::whole_ms(inquiry.patience)});
 }
 
 std::size_t Confirmations::call_others(Context& context, Case& inquiry, std::size_t count) {

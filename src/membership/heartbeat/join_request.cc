@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "wire/milliseconds.h"
 #include "wire/refusal.h"
 
 namespace hearsay::heartbeat {
@@ -12,9 +13,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-std::uint32_t interval_ms(const Config& config) {
-  return static_cast<std::uint32_t>(slowest_interval(config.heartbeat) / milliseconds(1));
-}
+std::uint32_t interval_ms(const Config& config) { return wire::whole_ms(slowest_interval(config.heartbeat)); }
 
 // A newcomer would otherwise take them for running members, and pass them on to the next one. Where machines are
 // replaced faster than a silence becomes a failure, they would soon be most of its table.
@@ -22,9 +21,8 @@ void add_stopped_members(const Context& context, HeartbeatTable& heartbeats, wir
   const table::MemberTable& members = context.members;
   for (const MemberId id : members.order()) {
     if (!members.has_said_farewell(id) || !table::is_up(members.row(id).verdict)) continue;
-    const auto silent_ms = (context.now.steady - heartbeats.at(id).last) / milliseconds(1);
     reply.stopped.push_back({members.name(id), Incarnation{members.row(id).incarnation},
-                             static_cast<std::uint32_t>(std::clamp<std::int64_t>(silent_ms, 0, UINT32_MAX))});
+                             wire::whole_ms(context.now.steady - heartbeats.at(id).last)});
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "membership/component/introductions.h"
 #include "membership/component/own_facts.h"
 
 namespace hearsay::heartbeat {
@@ -29,7 +30,7 @@ void Leave::on_time(Context& context) {
     last.entries.push_back(heartbeats_->entry(context, context.members.self(), false));
     // Newcomers that know only this node would never find each other.
     const MemberId next = picked_[(place + 1) % picked_.size()];
-    if (next != id && context.now.steady - context.members.row(next).status_since < kNewcomerAge)
+    if (next != id && context.now.steady - context.members.row(next).status_since < component::kNewcomerAge)
       last.entries.push_back(heartbeats_->entry(context, next, true));
     context.out.send(component::Peer{context.members.address(id), true, broadcast::Audience::hearsay}, last);
   }

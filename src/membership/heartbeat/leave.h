@@ -18,8 +18,6 @@ inline constexpr unsigned kLeaveRoundsMax = 20;
 inline constexpr std::size_t kLeaveFanoutMin = 3;
 // A node that knows nobody waits so long for the answer to a join. That join has told others that it is alive.
 inline constexpr Duration kLeaveJoinWait = std::chrono::seconds(1);
-// For so long after its join, the others may not have heard of a member.
-inline constexpr Duration kNewcomerAge = std::chrono::seconds(5);
 
 class Leave {
  public:

@@ -15,6 +15,7 @@
 
 #include "membership/component/context.h"
 #include "membership/component/join_target.h"
+#include "membership/component/stopped.h"
 
 namespace hearsay::heartbeat {
 
@@ -33,7 +34,7 @@ class Rejoin {
     const table::MemberTable& members = context.members;
     if (!outcome.accepted() || !members.contains(outcome.member) || members.arrival().joined_at == kNever) return;
     const bool was_heard = outcome.member == first_peer_ || members.row(outcome.member).last_contact != Time{};
-    if (was_heard && !is_running(members, outcome.member)) has_lost_contact_ = true;
+    if (was_heard && !component::may_be_running(members, outcome.member)) has_lost_contact_ = true;
   }
 
   // Call it when the table has the answer.
@@ -41,7 +42,7 @@ class Rejoin {
     const MemberId id = context.members.find(peer);
     if (std::exchange(has_joined_, true)) return;
     first_peer_ = id;
-    if (id.valid() && is_running(context.members, id)) return;
+    if (component::may_be_running(context.members, id)) return;
     if (table::is_up(context.members.self_row().verdict)) join_unless_heard(context);
   }
 
@@ -66,15 +67,11 @@ class Rejoin {
   }
 
  private:
-  static bool is_running(const table::MemberTable& members, MemberId id) {
-    return table::is_up(members.row(id).verdict) && !members.has_said_farewell(id);
-  }
-
   static void join_unless_heard(component::Context& context) {
     const table::MemberTable& members = context.members;
     std::vector<MemberId> unheard;
     for (const MemberId id : members.nearby()) {
-      if (members.is_self(id) || !is_running(members, id)) continue;
+      if (members.is_self(id) || !component::may_be_running(members, id)) continue;
       if (members.row(id).last_contact != Time{}) return;
       if (unheard.size() < kUnheardJoinsMax) unheard.push_back(id);
     }
@@ -84,7 +81,9 @@ class Rejoin {
   // A member that has said farewell may be back without knowing this node, but it is the last choice.
   // REQUIRES: another member is up.
   MemberId next_peer(const table::MemberTable& members) {
-    const auto is_running_peer = [&](MemberId id) { return !members.is_self(id) && is_running(members, id); };
+    const auto is_running_peer = [&](MemberId id) {
+      return !members.is_self(id) && component::may_be_running(members, id);
+    };
     const bool has_running_peer = std::ranges::any_of(members.order(), is_running_peer);
     for (;;) {
       const MemberId id = members.order()[next_++ % members.order().size()];

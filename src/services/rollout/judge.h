@@ -44,6 +44,7 @@ struct Verdict {
 
   // Unlike a silence, it is certain, so a witness can pass it on.
   bool has_unrecorded_failure() const { return due == Due::halt && !failure.is_by_silence; }
+  bool has_unrecorded_silence() const { return due == Due::halt && failure.is_by_silence; }
   bool lacks_members() const { return lacks_share || rollout.cause == Rollout::Cause::too_few_members; }
   bool may_lack_records() const { return lacks_members() || !queue.missed_bystanders.empty(); }
 };

@@ -41,7 +41,7 @@ std::set<std::string> names_to_ask_about(const Context& context, const Facts& fa
   for (const Verdict* verdict : {&verdicts.present, &verdicts.late}) {
     if (!verdict->lost.empty()) names.insert(verdict->lost);
     // It may be a witness that has seen this one fall silent.
-    if (verdict->due == Verdict::Due::halt && verdict->failure.is_by_silence) names.insert(verdict->failure.member);
+    if (verdict->has_unrecorded_silence()) names.insert(verdict->failure.member);
   }
   for (const auto& [name, member] : facts.members) {
     if (member.lacks_result && member.presence == Presence::unsure) names.insert(name);
@@ -76,7 +76,7 @@ std::set<std::string> names_to_ask_about(const Context& context, const Facts& fa
 }
 
 bool would_halt_by_silence(const Verdict& verdict, const std::string& name) {
-  return verdict.due == Verdict::Due::halt && verdict.failure.is_by_silence && verdict.failure.member == name;
+  return verdict.has_unrecorded_silence() && verdict.failure.member == name;
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "hearsay/readiness.h"
 #include "hearsay/state.h"
+#include "membership/component/stopped.h"
 #include "membership/trust/permissions.h"
 #include "services/kv/questions.h"
 #include "services/readiness/questions.h"
@@ -43,10 +44,6 @@ bool was_just_found(const Context& context, Time compared_at) {
       first_came = std::min(first_came, row.status_since);
   }
   return first_came != kNever && compared_at < first_came;
-}
-
-bool may_be_running(const table::MemberTable& members, MemberId id) {
-  return id.valid() && table::is_up(members.row(id).verdict) && !members.has_said_farewell(id);
 }
 
 Duration age_of(const Context& context, WallTime written) {
@@ -291,12 +288,12 @@ std::optional<Duration> Tracker::delay(const Context& context) const {
   unsigned before = 0;
   for (const MemberId id : context.members.order()) {
     if (context.members.is_self(id)) break;
-    if (may_be_running(context.members, id) && may_write(id)) ++before;
+    if (component::may_be_running(context.members, id) && may_write(id)) ++before;
   }
   // Where machines are replaced, the writer is soon gone, and the facts would change during each wait for it. A
   // node that has just started still waits, because reports may be on their way.
   const bool takes_over = !is_halt && facts_.present.plan && uptime_of(context) >= kRecordsWait &&
-                          !may_be_running(context.members, context.members.find(written_.writer));
+                          !component::may_be_running(context.members, context.members.find(written_.writer));
   return (takes_over ? kReview : kWriterWait) + std::chrono::seconds(std::bit_width(before));
 }
 
