@@ -41,8 +41,8 @@ inline constexpr std::size_t kRolloutsMax = 256;
 // For the keys under one prefix.
 inline constexpr std::size_t kRolloutKeysMax = 20'000;
 inline constexpr std::size_t kRolloutBytesMax = std::size_t{16} << 20;
-// For one member (StepRollout::groups).
-inline constexpr std::size_t kRolloutGroupsMax = 64;
+// For one member (StepRollout::groups). That is more than the changes of all files of a cluster can make.
+inline constexpr std::size_t kRolloutGroupsMax = 1024;
 
 // The present version of a prefix, as this node sees it.
 struct Rollout {

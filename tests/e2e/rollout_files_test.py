@@ -187,16 +187,30 @@ def test_a_file_that_no_member_can_try_gets_a_warning(fleet, tmp_path):
     assert "no member that is up matches --tag" in run(n1, f"file put {tmp_path}/conf --as web/db --tag role=db")
 
 
-def test_a_member_in_more_groups_than_the_limit_still_takes_its_files(fleet, tmp_path):
+def test_a_group_keeps_its_first_stage_when_its_members_are_in_many_others(fleet, tmp_path):
     tags = [f"t{number}=1" for number in range(7)]
-    n1 = fleet.add(*[word for tag in tags for word in ("--tag", tag)])
+    agents = [fleet.add(*[word for tag in tags for word in ("--tag", tag)]) for _ in range(3)]
     (tmp_path / "conf").write_text("1")
-    for subset in range(1, 67):
-        where = " ".join(f"--tag {tag}" for bit, tag in enumerate(tags) if subset >> bit & 1)
-        run(n1, f"file put {tmp_path}/conf --as web/{subset} {where}")
-    fleet.sync(n1, kind="file", then="true")
+    run(agents[0], f"file put {tmp_path}/conf --as web/conf --wait 3")
+    log = f"! grep -qs bad $HEARSAY_DIR/z || {{ echo >> {tmp_path}/harmed; sleep 2; false; }}"
+    for one in agents:
+        fleet.sync(one, kind="file", stages="1", then=f"test ! -e {tmp_path}/broken && {{ {log}; }}")
     fleet.settle()
-    assert (n1.home / "web/66").read_text() == "1"
+    (tmp_path / "broken").touch()
+    (tmp_path / "conf").write_text("2")
+    run(agents[0], f"file put {tmp_path}/conf --as web/conf --wait applied", 1)
+    for subset in range(1, 71):
+        where = " ".join(f"--tag {tag}" for bit, tag in enumerate(tags) if subset >> bit & 1)
+        run(agents[0], f"file put {tmp_path}/conf --as web/{subset} {where}")
+    first = rollout(agents[0])["members"][0]["name"]
+    crowded, other = [one for one in agents if one.name != first]
+    crowded.put_tags({"z": "1", **dict(tag.split("=") for tag in tags)})
+    other.put_tags({"z": "1"})
+    (tmp_path / "broken").unlink()
+    (tmp_path / "z").write_text("bad")
+    said = run(agents[0], f"file put {tmp_path}/z --as web/z --tag z=1 --wait applied", 1)
+    assert "halted in stage 2 of 2" in said
+    assert (tmp_path / "harmed").read_text() == "\n"
 
 
 def test_a_file_for_nobody_does_not_count_as_applied_when_other_changes_pass(fleet, tmp_path):

@@ -85,7 +85,7 @@ HEARSAY_STRUCT(RolloutStep, "How this member is. Send it twice a second.",
   (Optional<bool>, gone_back, "Whether the program has returned to `fallback` since the last answer, because its steps failed. If this is missing after such a gap, the trial's task comes again with a new `id`.", kOmitEmpty),
   (Int, health_pending_ms, "How long ago the oldest check began whose result is still open. A soak does not end while one is open that began in it.", kOmitEmpty, range(0, UINT32_MAX)),
   (Text, process, "Differs with each start of the program. Without it, a crash during the first task of a process is missed.", kOmitEmpty),
-  (List<Text>, groups, "If the version in `prepared` has changes that only some members get: a name for each such group that this member is in, up to 64. Each group has a first stage of its own.", kOmitEmpty));
+  (List<Text>, groups, "If the version in `prepared` has changes that only some members get: a name for each such group that this member is in, up to 1,024. Each group has a first stage of its own.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutTask, "What this member should have.",
   (Text, id, "Apply `version` unless this is empty, or the same as `done`."),

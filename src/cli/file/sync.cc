@@ -145,19 +145,18 @@ Readiness readiness_of_contents(const ApiClient& client, const std::string& pref
   return {"it cannot get " + wanted.waits_for + ": " + wanted.error, true};
 }
 
-Readiness readiness_for(const ApiClient& client, const std::string& prefix, DirSync& sync, const Files& next,
-                        const Files& good) {
+Readiness readiness_for(const ApiClient& client, const std::string& prefix, const Files& next, const Files& good) {
   const auto own = client.call(api::kGetTags);
   if (!own) return {"it is waiting for " + own.error().cause};
   if (is_for_others(next, good, own->tags)) return {.is_excluded = true};
-  Readiness readiness = readiness_of_contents(client, prefix, next);
+  // Each file makes at most two groups, and each deleted one a third. But puts at the same moment can exceed the
+  // limit on names.
+  static_assert(kRolloutGroupsMax > 3 * kFileNamesMax);
   std::vector<std::string> groups = groups_of_changes(next, good, own->tags);
-  if (groups.size() > kRolloutGroupsMax && readiness.waits_for.empty())
-    sync.print_message(
-        std::format("its files have {} different sets of --tag, which is more than {}; so it may get some "
-                    "of their changes before those have passed on another member",
-                    groups.size(), kRolloutGroupsMax));
-  readiness.groups = with_surplus_merged(std::move(groups));
+  if (groups.size() > kRolloutGroupsMax)
+    return {std::format("its changes have more than {} different sets of --tag", kRolloutGroupsMax), true};
+  Readiness readiness = readiness_of_contents(client, prefix, next);
+  readiness.groups = std::move(groups);
   return readiness;
 }
 
@@ -172,7 +171,7 @@ StagedSource staged_files(const ApiClient& client, const std::string& prefix, Di
     });
   };
   return {"file sync", std::string(kFileKeyPrefix) + prefix,
-          [&](const Files& next, const Files& good) { return readiness_for(client, prefix, sync, next, good); },
+          [&](const Files& next, const Files& good) { return readiness_for(client, prefix, next, good); },
           [&](const Files& values) { return held_files(client, prefix, values); }, lacks_part};
 }
 

@@ -1,10 +1,8 @@
 #include "cli/file/tagged_changes.h"
 
-#include <ranges>
 #include <set>
 
 #include "services/files/record.h"
-#include "services/rollout/records.h"
 
 namespace hearsay::cli {
 namespace {
@@ -54,16 +52,6 @@ std::vector<std::string> groups_of_changes(const Files& next, const Files& good,
     if (!receivers.empty() || !left_to.empty()) groups.insert("loses " + receivers + " outside " + left_to);
   }
   return {groups.begin(), groups.end()};
-}
-
-std::vector<std::string> with_surplus_merged(std::vector<std::string> groups) {
-  if (groups.size() <= kRolloutGroupsMax) return groups;
-  std::string merged;
-  for (const std::string& group : groups | std::views::drop(kRolloutGroupsMax - 1))
-    merged = services::rollout::id_of({merged, group});
-  groups.resize(kRolloutGroupsMax);
-  groups.back() = std::move(merged);
-  return groups;
 }
 
 }  // namespace hearsay::cli

@@ -18,7 +18,4 @@ bool is_for_others(const Files& next, const Files& good, const Tags& tags);
 // any version, so all its files count if `next` is the good one.
 std::vector<std::string> groups_of_changes(const Files& next, const Files& good, const Tags& tags);
 
-// The same within kRolloutGroupsMax. The surplus ones become one group, of the members that have just those.
-std::vector<std::string> with_surplus_merged(std::vector<std::string> groups);
-
 }  // namespace hearsay::cli

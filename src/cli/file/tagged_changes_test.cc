@@ -54,15 +54,4 @@ TEST_F(TaggedChanges, all_tagged_files_count_for_a_late_member) {
   EXPECT_TRUE(groups({}).empty());
 }
 
-TEST_F(TaggedChanges, groups_beyond_the_limit_become_one) {
-  std::vector<std::string> many;
-  for (std::size_t number = 0; number < kRolloutGroupsMax; ++number) many.push_back(std::to_string(number));
-  EXPECT_EQ(with_surplus_merged(many), many);
-  many.emplace_back("one more");
-  const std::vector<std::string> merged = with_surplus_merged(many);
-  EXPECT_EQ(merged.size(), kRolloutGroupsMax);
-  many.back() = "another one";
-  EXPECT_NE(with_surplus_merged(many), merged);
-}
-
 }  // namespace hearsay::cli

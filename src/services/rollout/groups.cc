@@ -6,12 +6,6 @@
 #include "services/rollout/stages.h"
 
 namespace hearsay::services::rollout {
-namespace {
-
-// Keeps the plan within the size of a value.
-constexpr std::size_t kGroupsNotedMax = 1000;
-
-}  // namespace
 
 std::set<std::string> group_ids(const std::string& version, const std::vector<std::string>& names) {
   std::set<std::string> ids;
@@ -68,14 +62,14 @@ std::set<std::string> Groups::admitted(const Facts& facts, std::span<const std::
 
 void Groups::note_pass(const Participant& member, Plan& plan) const {
   for (const std::string& group : member.report.groups) {
-    if (proven_.contains(group) && plan.proven_groups.size() < kGroupsNotedMax) plan.proven_groups.insert(group);
+    if (proven_.contains(group) && plan.proven_groups.size() < kRolloutGroupsMax) plan.proven_groups.insert(group);
   }
 }
 
 void Groups::note_absence(const Participant& member, bool has_ended_unhealthy, Plan& plan) const {
   for (const std::string& group : member.report.groups) {
     if (!group.starts_with(plan.version) || proven_.contains(group)) continue;
-    if (plan.missed_groups.size() < kGroupsNotedMax) plan.missed_groups.try_emplace(group, 0);
+    if (plan.missed_groups.size() < kRolloutGroupsMax) plan.missed_groups.try_emplace(group, 0);
     if (has_ended_unhealthy && plan.missed_groups.contains(group)) plan.unhealthy_groups.insert(group);
   }
 }
