@@ -116,7 +116,9 @@ struct Facts {
   Run present{};                      // of the values under the prefix
   Run good{};                         // of the last version that has passed all stages
   std::set<std::string> once_good{};  // the versions in the history that have passed all stages
-  bool has_other_run = false;         // the history has one besides the present one, even if it never ended
+  // The present version is the last good one without some keys. Known only if its plan gives nobody a place.
+  bool only_deletes = false;
+  bool has_other_run = false;  // the history has one besides the present one, even if it never ended
   Duration version_age{};
   Duration written_ago{};          // by wall clocks, so it may only make a decision more careful
   WallTime wall_time{};            // now; the same holds for this

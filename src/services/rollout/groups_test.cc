@@ -155,6 +155,41 @@ TEST_F(RolloutWithEndingGroup, a_change_that_shuts_down_one_member_after_another
   EXPECT_TRUE(verdict().failure.failure.starts_with("3 members have shut down"));
 }
 
+// The changes are for a group that has no member.
+class RolloutForNobody : public RolloutFleet {
+ protected:
+  RolloutForNobody() {
+    for (auto& [name, member] : facts.members) member.report.excluded = "new";
+    facts.present.plan = revise_plan(facts);
+  }
+};
+
+TEST_F(RolloutForNobody, it_waits_for_a_member_unless_an_operator_lets_it_pass) {
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::too_few_members);
+  EXPECT_TRUE(verdict().rollout.reason.contains("`hearsay rollout resume --all`"));
+  facts.present = run_after({"web/", ControlRollout::Action::resume_all}, facts, verdict()).value();
+  EXPECT_EQ(verdict().due, Verdict::Due::good);
+  finish("abcdef");
+  EXPECT_TRUE(verdict().rollout.line().starts_with("done: its changes have not passed a stage"));
+}
+
+TEST_F(RolloutForNobody, a_deletion_passes_if_half_of_the_members_are_up) {
+  facts.only_deletes = true;
+  EXPECT_EQ(verdict().due, Verdict::Due::good);
+  set("abcd", Presence::down);
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::blocked);
+}
+
+TEST_F(RolloutForNobody, a_deletion_waits_for_a_member_that_is_down_or_skipped_and_may_lose_the_file) {
+  facts.only_deletes = true;
+  facts.members["g"] = facts.members.at("a");
+  facts.members.at("g").report.excluded.clear();
+  set("g", Presence::down);
+  EXPECT_NE(verdict().due, Verdict::Due::good);
+  facts.present.orders.skipped = {"g"};
+  EXPECT_NE(verdict().due, Verdict::Due::good);
+}
+
 TEST_F(RolloutGroups, late_members_have_them_too) {
   facts.present.plan->stages = "1";
   add_to_group("ef", "db");

@@ -139,11 +139,21 @@ class Judge {
   void follow_plan() {
     const Plan revised = revise_plan(facts_, queue_);
     if (revised != run_.plan) verdict_.due = Due::plan;
-    if (!have_enough_passed(revised) || awaits_new_group_member(revised, facts_)) return give_turns();
+    const bool is_untried = may_pass_untried();
+    if (!(is_untried || have_enough_passed(revised)) || awaits_new_group_member(revised, facts_))
+      return give_turns();
     if (const auto failure = find_unhealthy_majority(judged_, revised)) return halt(*failure);
     out_.stage = out_.stages;
     verdict_.due = Due::good;
-    say(State::running, "all have passed, and the result is being recorded");
+    say(State::running, is_untried ? "no member gets its changes, and the result is being recorded"
+                                   : "all have passed, and the result is being recorded");
+  }
+
+  // A version that changes no member waits for one, because new machines take the last good version at once. That
+  // would not help against a deletion, since the contents of a file go with the last member that it is for.
+  bool may_pass_untried() const {
+    const bool is_harmless = facts_.only_deletes && run_.orders.skipped.empty();
+    return (is_harmless || run_.orders.is_at_once) && is_only_for_others(facts_, queue_);
   }
 
   // It does not wait for the revision that drops members after an orderly end, because in a large fleet one is

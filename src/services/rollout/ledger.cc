@@ -231,6 +231,11 @@ bool Ledger::has_run_besides(const Run& run) const {
   return false;
 }
 
+bool Ledger::has_only_deletions_since(const std::string& good_version) const {
+  const Values copy = good();
+  return copy.version() == good_version && std::ranges::includes(copy.all, present().all);
+}
+
 void Ledger::read_records(Facts& facts, const KvVersion& written) const {
   const GoodVersion good = record<GoodVersion>("last").value_or(GoodVersion{});
   facts.good = {good.version, good.run};
@@ -249,6 +254,8 @@ void Ledger::read_records(Facts& facts, const KvVersion& written) const {
   }
   if (!facts.present.halt && !facts.is_present_good()) facts.present.halt = record<End>(kRestoringRecord);
   read_other_runs(facts.present, written);
+  const bool has_no_places = facts.present.plan && facts.present.plan->order.empty();
+  facts.only_deletes = has_no_places && has_only_deletions_since(facts.good.version);
 }
 
 std::vector<KvEntry> Ledger::plans() const {

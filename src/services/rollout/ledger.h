@@ -61,6 +61,8 @@ class Ledger {
   bool overlaps_any_rollout() const;
   // Whether a value under the prefix was written or deleted after the orders of this run.
   bool was_written_since_orders(const Run& run) const;
+  // Whether the present values are those of this last good version, without some keys.
+  bool has_only_deletions_since(const std::string& good_version) const;
   bool has_run_besides(const Run& run) const;
   // Fills in Run::other_trials and Run::other_order.
   void read_other_runs(Run& run, const KvVersion& written) const;

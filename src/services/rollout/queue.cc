@@ -317,6 +317,16 @@ std::vector<std::string> stranded_members(const Facts& facts, const Queue& queue
   return names;
 }
 
+bool is_only_for_others(const Facts& facts, const Queue& queue) {
+  if (!queue.order.empty() || !queue.counted.empty()) return false;
+  std::vector<std::string> excluded;
+  for (const auto& [name, member] : facts.members) {
+    const bool counts = is_counted(member, facts.version_age) && !facts.is_skipped(name);
+    if (counts && member.report.excluded == facts.present.version) excluded.push_back(name);
+  }
+  return have_share(excluded, facts);
+}
+
 std::string common_stages(const Facts& facts) {
   std::map<std::string, std::ptrdiff_t> votes;
   for (const auto& [name, member] : facts.members) {

@@ -91,6 +91,9 @@ bool was_replaced_before_halt(const Run& run, const std::string& name);
 // If no other member is left, these skipped ones would wait for ever for the last stage to end. They are up, and
 // have not failed. `queue` is that of the present version.
 std::vector<std::string> stranded_members(const Facts& facts, const Queue& queue);
+// Whether all members that count are excluded from the present version, and enough of them are up to tell that.
+// `queue` is that of the present version.
+bool is_only_for_others(const Facts& facts, const Queue& queue);
 // Those that most members ask for; of two, those with the smaller first stage.
 std::string common_stages(const Facts& facts);
 

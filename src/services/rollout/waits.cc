@@ -94,9 +94,13 @@ Wait wait_for_any_member(const JudgedRun& judged) {
     return {"only members that were skipped are left (" + base::listed(stranded) +
                 "); `hearsay rollout resume` lets them try the version",
             Cause::too_few_members};
-  return {
-      "no member is left that could try the version; they have gone or were skipped, or its --tag excludes them",
-      Cause::too_few_members};
+  const char* way_out = !judged.is_late && is_only_for_others(judged.facts, judged.queue)
+                            ? "; it waits for one, unless `hearsay rollout resume --all` lets it pass untried"
+                            : "";
+  return {std::string("no member is left that could try the version; they have gone or were skipped, or its --tag "
+                      "excludes them") +
+              way_out,
+          Cause::too_few_members};
 }
 
 // It holds a turn that it cannot use.
@@ -286,7 +290,10 @@ std::optional<Wait> wait_at_end(const JudgedRun& judged) {
 }
 
 std::string remark_on_result(const Run& run) {
-  if (!run.plan || run.plan->missed_groups.empty()) return "";
+  if (!run.plan) return "";
+  if (run.plan->order.empty() && run.plan->passed_earlier.empty())
+    return "its changes have not passed a stage, because no member was there that gets them";
+  if (run.plan->missed_groups.empty()) return "";
   return "one of its changes has not passed a stage, because the members that get it had ended, or were down or "
          "skipped";
 }
