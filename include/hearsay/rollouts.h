@@ -44,6 +44,14 @@ inline constexpr std::size_t kRolloutBytesMax = std::size_t{16} << 20;
 // For one member (StepRollout::groups). That is more than the changes of all files of a cluster can make.
 inline constexpr std::size_t kRolloutGroupsMax = 1024;
 
+// What a member's version does not tell about its directory, if tags decide who gets which file. These are names of
+// files in the cluster.
+struct RolloutFiles {
+  static constexpr std::size_t kBytesMax = std::size_t{160} << 10;  // of all names
+  std::vector<std::string> tagged{};  // it has these files of that version, which are only for some members
+  std::vector<std::string> kept{};    // these are left from an earlier version, because that one has none for it
+};
+
 // The present version of a prefix, as this node sees it.
 struct Rollout {
   enum class State : std::uint8_t {
@@ -72,11 +80,12 @@ struct Rollout {
     std::string version{};    // that it has; empty: not known
     std::string note{};
     MemberState status = MemberState::waiting;
-    bool has_tried = false;     // it has begun to apply the present version
-    bool is_on_trial = false;   // it would go back from its version if it lost its agent
-    bool is_excluded = false;   // the changes of the present version are only for other members
-    bool has_departed = false;  // it has left or shut down, so nobody waits for it
-    std::string last_tried{};   // if it went down with no known `version`: the one that it may have
+    bool has_tried = false;               // it has begun to apply the present version
+    bool is_on_trial = false;             // it would go back from its version if it lost its agent
+    bool is_excluded = false;             // the changes of the present version are only for other members
+    bool has_departed = false;            // it has left or shut down, so nobody waits for it
+    std::string last_tried{};             // if it went down with no known `version`: the one that it may have
+    std::optional<RolloutFiles> files{};  // none: its program does not say
   };
   struct Past {
     std::string version;
@@ -166,6 +175,8 @@ struct StepRollout {
   // member is in, up to kRolloutGroupsMax. Each group has a first stage of its own, because other members prove
   // nothing about its changes.
   std::vector<std::string> groups{};
+  // For a prefix of files. The status shows them, so that a writer can tell who has applied its change.
+  std::optional<RolloutFiles> files{};
 };
 std::optional<Error> fault_of(const StepRollout& step);
 

@@ -213,19 +213,66 @@ def test_a_group_keeps_its_first_stage_when_its_members_are_in_many_others(fleet
     assert (tmp_path / "harmed").read_text() == "\n"
 
 
-def test_a_file_for_nobody_does_not_count_as_applied_when_other_changes_pass(fleet, tmp_path):
-    n1, n2 = fleet.add(), fleet.add()
+def sync_files(fleet, tmp_path, files):
+    """`files` has the flags for each name. The command of each sync waits while the file "held" exists."""
+    agents = fleet.cluster.agents
     (tmp_path / "conf").write_text("1")
-    run(n1, f"file put {tmp_path}/conf --as web/conf --wait 2")
-    for one in (n1, n2):
+    for name, flags in files.items():
+        run(agents[0], f"file put {tmp_path}/conf --as web/{name} {flags} --wait all")
+    for one in agents:
         fleet.sync(one, kind="file", then=f"while test -e {tmp_path}/held; do sleep 0.1; done")
     fleet.settle()
+
+
+def put_with_another_change(one, tmp_path, status, meanwhile):
     (tmp_path / "held").touch()
     (tmp_path / "conf").write_text("2")
-    run(n1, f"file put {tmp_path}/conf --as web/conf")
+    run(one, f"file put {tmp_path}/conf --as web/conf")
     with ThreadPoolExecutor() as pool:
-        said = pool.submit(run, n1, f"file put {tmp_path}/conf --as web/db --tag role=typo --wait applied", 1)
-        wait_until("the file is put", lambda: "web/db" in run(n1, "file list"), 30)
-        (tmp_path / "held").unlink()
-    assert "no member matches --tag, so none has applied web/db" in said.result()
+        said = pool.submit(run, one, f"file put {tmp_path}/conf --as web/db --tag role=db --wait applied", status)
+        wait_until("the file is put", lambda: "web/db" in run(one, "file list"), 30)
+        try:
+            meanwhile()
+        finally:
+            (tmp_path / "held").unlink()
+    return said.result()
+
+
+def test_a_file_does_not_count_as_applied_if_only_a_member_without_a_sync_has_its_tag(fleet, tmp_path):
+    n1, n2 = fleet.add(), fleet.add()
+    sync_files(fleet, tmp_path, {"conf": ""})
+    said = put_with_another_change(n1, tmp_path, 1, lambda: fleet.add("--tag", "role=db"))
+    assert "no member has applied web/db" in said
     assert has(n2) == "2"
+    assert "done: 0 members" in run(n1, "file delete web/db --wait applied --timeout 60s")
+
+
+def test_the_wait_for_a_file_includes_a_member_that_gets_its_tag_after_its_turn(fleet, tmp_path):
+    n1 = fleet.add()
+    sync_files(fleet, tmp_path, {"conf": ""})
+
+    def tag_during_turn():
+        wait_until("it applies both changes", lambda: has(n1) == "2")
+        n1.put_tags({"role": "db"})
+
+    put_with_another_change(n1, tmp_path, 0, tag_during_turn)
+    assert (n1.home / "web/db").read_text() == "2"
+    assert rollout(n1)["members"][0]["files"] == {"tagged": ["web/db"]}
+
+
+def test_a_file_for_nobody_waits_for_a_member_until_an_operator_lets_it_pass(fleet, tmp_path):
+    n1 = fleet.add()
+    sync_files(fleet, tmp_path, {"conf": ""})
+    run(n1, f"file put {tmp_path}/conf --as web/db --tag role=db")
+    wait_until("it is blocked", lambda: "`hearsay rollout resume --all`" in rollout(n1)["reason"])
+    assert "have not passed a stage" in run(n1, "rollout resume web --all --wait")
+
+
+def test_the_deletion_of_a_members_only_file_does_not_count_as_applied(fleet, tmp_path):
+    n1, n2 = fleet.add("--tag", "role=web"), fleet.add("--tag", "role=db")
+    sync_files(fleet, tmp_path, {"conf": "--tag role=web", "db": "--tag role=db"})
+    (tmp_path / "conf").write_text("2")
+    assert "n2: this version has no file for it" in run(n1, f"file put {tmp_path}/conf --as web/db --tag role=web --wait applied")
+    said = run(n1, "file delete web/db --wait applied --timeout 60s", 1)
+    assert "no other file is left for them: n2" in said
+    assert (n2.home / "web/db").exists()

@@ -11,6 +11,11 @@
 namespace hearsay::agent {
 namespace {
 
+template <class To, class From>
+To convert_files(const From& files) {
+  return {.tagged = files.tagged, .kept = files.kept};
+}
+
 api::Rollout rollout_view(const Rollout& rollout) {
   const auto member = [](const Rollout::Member& row) {
     return api::RolloutMember{.name = row.name,
@@ -22,7 +27,8 @@ api::Rollout rollout_view(const Rollout& rollout) {
                               .on_trial = row.is_on_trial,
                               .excluded = row.is_excluded,
                               .departed = row.has_departed,
-                              .last_tried = row.last_tried};
+                              .last_tried = row.last_tried,
+                              .files = row.files.transform(&convert_files<api::RolloutFiles, RolloutFiles>)};
   };
   const auto past = [](const Rollout::Past& row) {
     return api::PastRollout{.version = row.version,
@@ -105,7 +111,8 @@ void step_rollout(Cluster& cluster, const api::RolloutStep& given, const ReplyWi
                    .has_gone_back = given.gone_back,
                    .health_pending = std::chrono::milliseconds(given.health_pending_ms),
                    .process = given.process,
-                   .groups = given.groups};
+                   .groups = given.groups,
+                   .files = given.files.transform(&convert_files<RolloutFiles, api::RolloutFiles>)};
   if (given.task_max_ms != 0) step.task_max = std::chrono::milliseconds(given.task_max_ms);
   cluster.ask(std::move(step), reply.with([given](const RolloutTask& task) {
     return api::RolloutTask{task.id,          task.version,  task.is_trial,

@@ -9,6 +9,10 @@ namespace hearsay::api {
 HEARSAY_STRUCT(RolloutQuery, "Selects rollouts.",
   (Text, prefix, "Only prefixes that begin with this.", kOmitEmpty, kSubjectPrefix));
 
+HEARSAY_STRUCT(RolloutFiles, "What a member's version does not tell about its directory. These are names of files in the cluster, up to 160 KiB in all.",
+  (List<Text>, tagged, "It has these files of that version, which are only for some members.", kOmitEmpty),
+  (List<Text>, kept, "These are left from an earlier version, because that one has no file for it.", kOmitEmpty));
+
 HEARSAY_STRUCT(RolloutMember, "A member that takes part in a rollout.",
   (Text, name, "Its name."),
   (Count, stage, "Its stage. 0: it has none, and gets its turn after the last one."),
@@ -19,7 +23,8 @@ HEARSAY_STRUCT(RolloutMember, "A member that takes part in a rollout.",
   (bool, on_trial, "It would go back from its version if it lost its agent.", kOmitEmpty),
   (bool, excluded, "The changes of the present version are only for other members.", kOmitEmpty),
   (bool, departed, "It has left or shut down, so nobody waits for it.", kOmitEmpty),
-  (Text, last_tried, "If it went down while it changed its version: the one that it has last begun to try, and may have.", kOmitEmpty));
+  (Text, last_tried, "If it went down while it changed its version: the one that it has last begun to try, and may have.", kOmitEmpty),
+  (Optional<RolloutFiles>, files, "For a prefix of files. Missing: its program does not say.", kOmitEmpty));
 
 HEARSAY_STRUCT(PastRollout, "One version that was rolled out.",
   (Text, version, "The version."),
@@ -85,7 +90,8 @@ HEARSAY_STRUCT(RolloutStep, "How this member is. Send it twice a second.",
   (Optional<bool>, gone_back, "Whether the program has returned to `fallback` since the last answer, because its steps failed. If this is missing after such a gap, the trial's task comes again with a new `id`.", kOmitEmpty),
   (Int, health_pending_ms, "How long ago the oldest check began whose result is still open. A soak does not end while one is open that began in it.", kOmitEmpty, range(0, UINT32_MAX)),
   (Text, process, "Differs with each start of the program. Without it, a crash during the first task of a process is missed.", kOmitEmpty),
-  (List<Text>, groups, "If the version in `prepared` has changes that only some members get: a name for each such group that this member is in, up to 1,024. Each group has a first stage of its own.", kOmitEmpty));
+  (List<Text>, groups, "If the version in `prepared` has changes that only some members get: a name for each such group that this member is in, up to 1,024. Each group has a first stage of its own.", kOmitEmpty),
+  (Optional<RolloutFiles>, files, "For a prefix of files. The status shows them, so that a writer can tell who has applied its change.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutTask, "What this member should have.",
   (Text, id, "Apply `version` unless this is empty, or the same as `done`."),

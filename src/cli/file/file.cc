@@ -3,6 +3,7 @@
 #include <boost/json/value.hpp>
 
 #include "cli/file/client.h"
+#include "cli/file/receivers.h"
 #include "cli/rollout/follow.h"
 #include "hearsay/files.h"
 #include "http/json.h"
@@ -149,6 +150,7 @@ int delete_file_in_stages(const ApiClient& client, const FileOptions& options, T
     if (!file && file.error().code != Errc::not_found) return Failure(file.error());
     return !file;
   };
+  wait->check_delivery = [&](const Receivers& receivers) { return delivery_of_deletion(options.name, receivers); };
   return wait->follow(client, "file delete", options.json, terminal);
 }
 

@@ -9,6 +9,7 @@
 #include "cli/client/incomplete.h"
 #include "cli/client/waiting.h"
 #include "cli/file/client.h"
+#include "cli/file/receivers.h"
 #include "cli/rollout/follow.h"
 #include "experiments/report/numbers.h"
 #include "hearsay/files.h"
@@ -107,18 +108,20 @@ Result<void> send_parts(const ApiClient& client, const std::string& id, transfer
   }
 }
 
-// Signs the announcement if the options say so. Returns the hash of the file's contents.
-Result<std::string> announce_stored(const ApiClient& client, const FilePutOptions& options,
-                                    const api::FileStored& stored) {
-  if (options.key_file.empty()) return stored.file.value_or(api::FileInfo{}).sha256;
+// Signs the announcement if the options say so.
+Result<api::FileInfo> announce_stored(const ApiClient& client, const FilePutOptions& options,
+                                      const api::FileStored& stored) {
+  if (options.key_file.empty()) return stored.file.value_or(api::FileInfo{});
   if (auto written = write_signed_key(client, options.key_file, stored.key, stored.value); !written)
     return Failure(written.error());
-  return services::files::to_hex(
-      services::files::decode_record(stored.value).value_or(services::files::Record{}).sha256);
+  const auto record = services::files::decode_record(stored.value).value_or(services::files::Record{});
+  api::FileInfo file = announced_file(stored.key.substr(kFileKeyPrefix.size()), record);
+  file.where = record.where;
+  return file;
 }
 
-Result<std::string> upload(const ApiClient& client, const FilePutOptions& options, api::UploadRequest plan,
-                           transfer::Source source, Terminal& terminal) {
+Result<api::FileInfo> upload(const ApiClient& client, const FilePutOptions& options, api::UploadRequest plan,
+                             transfer::Source source, Terminal& terminal) {
   const std::uint32_t mode = source.mode();
   plan.mode = options.mode.value_or(std::to_string((mode >> 6) * 100 + (mode >> 3 & 7) * 10 + (mode & 7)));
   plan.size = source.size();
@@ -203,32 +206,26 @@ Result<std::optional<RolloutWait>> rollout_wait_for(const ApiClient& client, con
       .map([](const RolloutWait& wait) { return std::optional(wait); });
 }
 
-RolloutWait for_contents(RolloutWait wait, const ApiClient& client, const std::string& name,
-                         const std::string& sha256) {
-  wait.is_still_written = [&client, name, sha256](const std::string& /*prefix*/) -> Result<bool> {
-    const auto status = client.call(api::kGetFile, {name});
+RolloutWait for_file(RolloutWait wait, const ApiClient& client, const api::FileInfo& file) {
+  wait.is_still_written = [&client, file](const std::string& /*prefix*/) -> Result<bool> {
+    const auto status = client.call(api::kGetFile, {file.name});
     if (!status && status.error().code != Errc::not_found) return Failure(status.error());
-    return status && status->file.sha256 == sha256;
+    return status && status->file.sha256 == file.sha256 && status->file.where == file.where;
+  };
+  if (file.where.empty()) return wait;
+  wait.check_delivery = [&client, file](const Receivers& receivers) {
+    return delivery_of_put(file, receivers, ask_for_tags(client));
   };
   return wait;
 }
 
-// False if the agent does not tell.
-bool is_for_nobody(const ApiClient& client, const Tags& where) {
-  if (where.empty() || !may_read_members(client)) return false;
-  const auto running = client.call(api::kListMembers, {.status = {"alive", "suspect"}});
-  const services::files::Record record{.contents = {}, .where = where};
-  const auto gets_it = [&](const api::Member& member) { return is_wanted(record, member.tags); };
-  return running && std::ranges::none_of(running->members, gets_it);
-}
-
-// A machine with the tag may still come during the rollout.
-std::optional<Error> error_if_still_for_nobody(const ApiClient& client, const std::string& name,
-                                               const Tags& where) {
-  if (!is_for_nobody(client, where)) return std::nullopt;
-  return Error{
-      Errc::not_found, "the rollout is done, but no member matches --tag, so none has applied " + printable(name),
-      "it is now a part of the last good version; if the tag is mistyped, put it again with the right one"};
+// The file's status serves a role that may not read the members.
+bool is_for_nobody(const ApiClient& client, const api::FileInfo& file) {
+  if (file.where.empty()) return false;
+  const auto gets_it = [&](const auto& member) { return std::ranges::includes(member.second, file.where); };
+  if (const TagsByMember members = ask_for_tags(client)) return std::ranges::none_of(*members, gets_it);
+  const auto status = client.call(api::kGetFile, {file.name});
+  return status && status->members == 0;
 }
 
 int run_file_put(const ApiClient& client, const FilePutOptions& options, Terminal& terminal) {
@@ -245,14 +242,11 @@ int run_file_put(const ApiClient& client, const FilePutOptions& options, Termina
   }
   const auto rollout = rollout_wait_for(client, name, options);
   if (!rollout) return failed(rollout.error());
-  const auto sha256 = upload(client, options, *plan, *std::move(source), terminal);
-  if (!sha256) return failed(sha256.error());
-  const bool had_no_receiver = is_for_nobody(client, plan->where);
-  if (had_no_receiver) terminal.err(kForNobodyWarning);
+  const auto file = upload(client, options, *plan, *std::move(source), terminal);
+  if (!file) return failed(file.error());
+  if (is_for_nobody(client, *file)) terminal.err(kForNobodyWarning);
   if (!*rollout) return await_announced(client, "file put", name, options, *timeout, terminal);
-  RolloutWait wait = for_contents(**rollout, client, name, *sha256);
-  if (had_no_receiver) wait.why_unapplied = [&] { return error_if_still_for_nobody(client, name, plan->where); };
-  return wait.follow(client, "file put", options.json, terminal);
+  return for_file(**rollout, client, *file).follow(client, "file put", options.json, terminal);
 }
 
 void declare_file_rollback(CLI::App& app, FilePutOptions& options) {
@@ -277,11 +271,11 @@ int run_file_rollback(const ApiClient& client, const FilePutOptions& options, Te
   const bool signs = !options.key_file.empty();
   const auto stored = client.call(api::kRollBackFile, {name, signs, options.to});
   if (!stored) return report(terminal, command, stored.error());
-  const auto sha256 = announce_stored(client, options, *stored);
-  if (!sha256) return report(terminal, command, sha256.error());
-  if (*rollout && !options.json) terminal.out(printable(name + " goes back to " + sha256->substr(0, 12)) + "\n");
-  if (*rollout)
-    return for_contents(**rollout, client, name, *sha256).follow(client, command, options.json, terminal);
+  const auto file = announce_stored(client, options, *stored);
+  if (!file) return report(terminal, command, file.error());
+  if (*rollout && !options.json)
+    terminal.out(printable(name + " goes back to " + file->sha256.substr(0, 12)) + "\n");
+  if (*rollout) return for_file(**rollout, client, *file).follow(client, command, options.json, terminal);
   return await_announced(client, command, name, options, *timeout, terminal);
 }
 

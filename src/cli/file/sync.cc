@@ -160,6 +160,22 @@ Readiness readiness_for(const ApiClient& client, const std::string& prefix, cons
   return readiness;
 }
 
+// It goes by the directory, because the member's tags may have changed since it got its files.
+RolloutFiles find_files(const std::string& prefix, const DirSync& sync, FileContents& contents,
+                        const Files& announcements) {
+  RolloutFiles files;
+  for (const std::string& name : sync.dir().present_files()) {
+    const auto announced = announcements.find(name);
+    const auto record =
+        announced == announcements.end() ? std::nullopt : services::files::decode_record(announced->second);
+    if (record && record->where.empty()) continue;
+    const bool is_of_version =
+        record && contents.is_in(sync.path() + "/" + name, api::serialize(announced_file(prefix + name, *record)));
+    (is_of_version ? files.tagged : files.kept).push_back(prefix + name);
+  }
+  return files;
+}
+
 StagedSource staged_files(const ApiClient& client, const std::string& prefix, DirSync& sync,
                           FileContents& contents) {
   const auto lacks_part = [&](const Files& announcements, const Tags& tags) {
@@ -170,9 +186,12 @@ StagedSource staged_files(const ApiClient& client, const std::string& prefix, Di
                              api::serialize(announced_file(prefix + file.first, *record)));
     });
   };
-  return {"file sync", std::string(kFileKeyPrefix) + prefix,
+  return {"file sync",
+          std::string(kFileKeyPrefix) + prefix,
           [&](const Files& next, const Files& good) { return readiness_for(client, prefix, next, good); },
-          [&](const Files& values) { return held_files(client, prefix, values); }, lacks_part};
+          [&](const Files& values) { return held_files(client, prefix, values); },
+          lacks_part,
+          [&](const Files& values) { return find_files(prefix, sync, contents, values); }};
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -67,6 +68,7 @@ class FollowedRollout {
     if (is_taken_back(last_) && !is_back_despite_halt()) return await_going_back();
     maybe_warn_of_halted_changes(client);
     running_at_ = seen_at_;
+    note_passed_members();
     has_seen_stages_ = has_seen_stages_ || last_.now.version != last_.good;
     await_success(client);
   }
@@ -113,6 +115,22 @@ class FollowedRollout {
     for (const api::RolloutMember& member : last_.members) progress.states[member.name] = member.state;
     if (!is_same_progress(told_, progress)) print_(printable(line) + "\n" + remarks);
     told_ = std::move(progress);
+  }
+
+  void note_passed_members() {
+    for (const api::RolloutMember& member : last_.members) {
+      if (is_in_state(member, Rollout::MemberState::passed)) passed_[member.name] = member;
+    }
+  }
+
+  std::vector<api::RolloutMember> members_with_version() const {
+    std::map<std::string, api::RolloutMember> members = passed_;
+    for (auto& [name, member] : members) member.state = name_of(Rollout::MemberState::down);
+    const std::set<std::string> running(std::from_range, members_with_good(last_));
+    for (const api::RolloutMember& member : last_.members) {
+      if (running.contains(member.name)) members[member.name] = member;
+    }
+    return {std::from_range, members | std::views::values};
   }
 
   // Once for each member, because the output of its check may change with every run.
@@ -234,10 +252,22 @@ class FollowedRollout {
             "if a member is gone for good: hearsay rollout skip " + printable(prefix_) + " NAME\n");
       is_unconfirmed_ = holders.is_agent_too_old;
     }
-    if (auto error = wait_.why_unapplied ? wait_.why_unapplied() : std::nullopt) return end(std::move(error));
+    finish_if_delivered();
+  }
+
+  void finish_if_delivered() {
+    Delivery delivery = wait_.check_delivery
+                            ? wait_.check_delivery({members_with_version(), is_return_to_last_good()})
+                            : Delivery{};
+    if (!delivery.awaited.empty()) return tell("waiting for " + base::listed(delivery.awaited));
+    if (delivery.error) {
+      print_(rollout_remarks(last_));
+      return end(std::move(delivery.error));
+    }
     api::Rollout result = last_;
     if (is_return_to_last_good()) result.ended_in_trial.clear();  // they have ended in its earlier rollout
-    print_(rollout_result(result) + rollout_remarks(result));
+    const std::string warning = delivery.warning.empty() ? "" : "warning: " + printable(delivery.warning) + "\n";
+    print_(rollout_result(result) + warning + rollout_remarks(result));
     end(std::nullopt);
   }
 
@@ -247,7 +277,8 @@ class FollowedRollout {
   std::optional<std::string> version_;
   api::Rollout last_;
   RolloutProgress told_;
-  std::set<std::string> told_notes_;  // of these members
+  std::set<std::string> told_notes_;                  // of these members
+  std::map<std::string, api::RolloutMember> passed_;  // their rows, which go when their machines end
   bool has_ended_ = false;
   bool has_seen_stages_ = false;
   bool has_looked_for_halted_changes_ = false;

@@ -17,6 +17,19 @@ std::optional<Error> validate_wait(const std::optional<std::string>& wait);
 // Reports an error of RolloutWait::of_keys, and returns the exit status.
 int report_unfollowed(Terminal& terminal, std::string_view command, const Error& error);
 
+struct Receivers {
+  // They have reported that they have the version. Those that are down now had passed with it.
+  std::vector<api::RolloutMember> members{};
+  bool is_return = false;  // to the last good values, which need no further proof
+};
+
+// Whether a write has reached the members that it is for.
+struct Delivery {
+  std::vector<std::string> awaited{};  // these will still apply it
+  std::optional<Error> error{};
+  std::string warning{};
+};
+
 class RolloutWait {
  public:
   // For the rollouts that have any of these keys. Call it before they are written. Errors: invalid_argument (the
@@ -34,8 +47,9 @@ class RolloutWait {
   std::set<std::string> written_keys{};
   // Whether the command's own write is still in force under this prefix. Empty: it has written nothing.
   std::function<Result<bool>(const std::string& prefix)> is_still_written{};
-  // Asked when the version is done, which it may be by other changes alone. None: members have applied this one.
-  std::function<std::optional<Error>()> why_unapplied{};
+  // Asked when the version is done, which it may be by other changes alone. Empty: the write means the same for all
+  // members.
+  std::function<Delivery(const Receivers& receivers)> check_delivery{};
 };
 
 }  // namespace hearsay::cli

@@ -335,6 +335,15 @@ Result<void> LinkedDir::link_names() const {
 
 std::string LinkedDir::present() const { return link_at(present_.path); }
 
+FilePaths LinkedDir::present_files() const {
+  FilePaths paths;
+  std::error_code error;
+  for (fs::recursive_directory_iterator at(present_.path, error), end; !error && at != end; at.increment(error)) {
+    if (!at->is_directory(error)) paths.insert(at->path().native().substr(present_.path.size() + 1));
+  }
+  return paths;
+}
+
 bool LinkedDir::has_fallback() const {
   std::error_code error;
   return fs::is_directory(fs::path(path_) / kFallback, error);

@@ -61,6 +61,8 @@ class LinkedDir {
 
   // Names the present version; empty: there is none.
   std::string present() const;
+  // The paths of its files, below the directory.
+  FilePaths present_files() const;
   bool has_fallback() const;
   bool is_at_fallback() const;
   void keep_as_fallback() const;

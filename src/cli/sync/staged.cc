@@ -99,14 +99,16 @@ class SyncedMachine final : public services::rollout::Machine {
       return true;
     }
     compared_ = {version, own->tags};
+    files_ = source_.find_files(*values);
     return false;
   }
+  std::optional<RolloutFiles> files() const override { return files_; }
 
   Result<Applied> apply(const std::string& version, bool is_trial) override {
     const SyncHeartbeat heartbeat(client_, source_, sync_);
-    auto values = values_of_version(client_, source_, version);
+    const auto values = values_of_version(client_, source_, version);
     if (!values) return Failure(values.error());
-    const auto files = source_.prepare(*std::move(values));
+    const auto files = source_.prepare(*values);
     if (!files) return Failure(files.error());
     if (const auto error = sync_.validate_templates(*files); error && !is_to_blame(version, *error)) {
       if (std::exchange(awaited_, error->cause) != error->cause) sync_.publish_refusal(error->cause);
@@ -116,6 +118,8 @@ class SyncedMachine final : public services::rollout::Machine {
     if (is_trial) log("it is this member's turn to try version " + version);
     const std::string before = sync_.dir().present();
     sync_.replace_now(*files, !is_trial);
+    compared_ = {};
+    if (source_.find_files) files_ = source_.find_files(*values);
     if (interrupts_.wait(0)) return Applied::interrupted;
     return sync_.dir().present() == before ? Applied::unchanged : Applied::changed;
   }
@@ -148,6 +152,7 @@ class SyncedMachine final : public services::rollout::Machine {
   std::string ready_;                      // a version whose files have all arrived
   std::pair<std::string, Tags> compared_;  // a version that is whole with these tags
   std::string awaited_;                    // what the templates lack
+  std::optional<RolloutFiles> files_;
   Readiness last_;
   std::chrono::steady_clock::time_point looked_at_{};
 };
@@ -176,6 +181,7 @@ Result<RolloutTask> send_step(const ApiClient& client, const StepRollout& step, 
   full.health_pending_ms = step.health_pending / kMs;
   full.process = step.process;
   full.groups = step.groups;
+  if (step.files) full.files = api::RolloutFiles{step.files->tagged, step.files->kept};
   auto task = client.call(api::kStepRollout, full, patience);
   // During an upgrade, the agent may still be of release 0.4, which refuses the further fields.
   if (!task && task.error().code == Errc::invalid_argument && !step.is_stopping)

@@ -22,6 +22,8 @@ struct StagedSource {
   std::function<Result<Files>(Files)> prepare = [](Files values) { return values; };
   // See Machine::lacks_part_of. Empty: a version is the same for all members.
   std::function<bool(const Files& values, const Tags& tags)> lacks_part{};
+  // What the directory has of these values, and besides them. Empty: as above.
+  std::function<RolloutFiles(const Files& values)> find_files{};
 };
 
 // Both return the exit status.

@@ -30,6 +30,8 @@ class Machine {
 
   // Whether a file of this version is for the machine by its present tags, and is not there.
   virtual bool lacks_part_of(const std::string& /*version*/) { return false; }
+  // See StepRollout::files.
+  virtual std::optional<RolloutFiles> files() const { return std::nullopt; }
 
   enum class Applied : std::uint8_t { changed, unchanged, interrupted };
   // Gives the version to the machine's programs; error() has the result. Errors: it could not begin.

@@ -4,6 +4,8 @@
 #include <set>
 #include <span>
 
+#include "base/listed.h"
+
 namespace hearsay::services::rollout {
 namespace {
 
@@ -91,6 +93,7 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
   if (member.is_readmitted && member.report.phase != Phase::failed) row.status = MemberState::waiting;
   if ((is_for_all ? run.orders.left_out : run.orders.skipped).contains(name)) row.status = MemberState::skipped;
   row.has_departed = member.has_departed();
+  if (member.report.names_files) row.files = RolloutFiles{member.report.tagged_files, member.report.kept_files};
   // A sync that ends in order goes back by itself.
   if (!member.is_up() && row.version.empty() && !member.report.has_ended) row.last_tried = member.report.tried;
   if (may_have_gone_back(member)) {
@@ -102,6 +105,9 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
     row.status = MemberState::skipped;
     if (row.note.empty()) row.note = "the changes are for other members (--tag)";
   }
+  if (row.note.empty() && row.status == MemberState::passed && !member.report.kept_files.empty())
+    row.note =
+        "this version has no file for it, so it keeps earlier ones: " + base::listed(member.report.kept_files);
   if (row.note.empty() && was_replaced_before_halt(run, name))
     row.note = "it had left or shut down during its turn, and another member had taken its place";
   row.state = name_of(row.status);

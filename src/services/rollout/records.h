@@ -65,6 +65,9 @@ struct Report {
   // StepRollout::groups of the version that it has last prepared, each as that version, a dot and a hash of the
   // name.
   std::set<std::string> groups{};
+  bool names_files = false;  // its program sends StepRollout::files
+  std::vector<std::string> tagged_files{};
+  std::vector<std::string> kept_files{};
 
   bool is_late = false;               // its trial is of a version that has passed all stages
   bool is_new = false;                // ... and needed no turn, because the member or the prefix is new
@@ -124,6 +127,9 @@ struct Report {
     field("excluded", excluded);
     field("postponed", postponed);
     field("group", groups);
+    field("names_files", names_files);
+    field("tagged_file", tagged_files);
+    field("kept_file", kept_files);
     field("late", is_late);
     field("new", is_new);
     field("unproven", is_unproven);

@@ -207,6 +207,10 @@ void Session::take_result(const StepRollout& step) {
   }
   holder_ = step.holder;
   report_.stages = normal_stages(step.stages);
+  RolloutFiles files = step.files.value_or(RolloutFiles{});
+  report_.names_files = step.files.has_value();
+  report_.tagged_files = std::move(files.tagged);
+  report_.kept_files = std::move(files.kept);
   report_.is_edited = report_.is_stopped = report_.has_ended = false;
   take_last_error(step);
   notice_new_process(step);

@@ -5,6 +5,17 @@
 #include "services/rollout/stages.h"
 
 namespace hearsay {
+namespace {
+
+// With the line that each takes in a report.
+std::size_t bytes_of(const std::vector<std::string>& names) {
+  constexpr std::size_t kLineBytes = 16;
+  std::size_t bytes = 0;
+  for (const std::string& name : names) bytes += name.size() + kLineBytes;
+  return bytes;
+}
+
+}  // namespace
 
 std::optional<Error> fault_of(const StepRollout& step) {
   const auto wrong = [](const char* cause, const char* cure) { return Error{Errc::invalid_argument, cause, cure}; };
@@ -24,6 +35,8 @@ std::optional<Error> fault_of(const StepRollout& step) {
     return Error{Errc::invalid_argument,
                  "a member can be in at most " + std::to_string(kRolloutGroupsMax) + " groups",
                  "roll out the changes in several versions"};
+  if (step.files && bytes_of(step.files->tagged) + bytes_of(step.files->kept) > RolloutFiles::kBytesMax)
+    return wrong("the names of the files have more than 160 KiB", "name only those that are tagged or kept");
   if (step.is_heartbeat &&
       (!step.done.empty() || !step.fault.empty() || !step.unhealthy.empty() || step.is_stopping))
     return wrong("a heartbeat cannot report the result of a task, the health, or an end",

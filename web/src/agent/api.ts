@@ -1034,6 +1034,10 @@ export interface Rollout {
   restored_in_part?: boolean;
   ended_in_trial?: string[];
 }
+export interface RolloutFiles {
+  tagged?: string[];
+  kept?: string[];
+}
 export interface RolloutHolders {
   members: string[];
   writers: string[];
@@ -1052,6 +1056,7 @@ export interface RolloutMember {
   excluded?: boolean;
   departed?: boolean;
   last_tried?: string;
+  files?: RolloutFiles;
 }
 export interface RolloutNotice {
   kind: "rollout";
@@ -1092,6 +1097,7 @@ export interface RolloutStep {
   health_pending_ms?: number;
   process?: string;
   groups?: string[];
+  files?: RolloutFiles;
 }
 export interface RolloutTask {
   id: string;
