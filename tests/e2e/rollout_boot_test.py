@@ -60,3 +60,15 @@ def test_files_that_a_boot_script_has_fetched_are_checked_too(fleet):
     wait_until("it is halted", lambda: rollout(other)["state"] == "halted", 60)
     assert "keeps its files" in run(other, f"kv sync {other.home}/web --prefix web/ --once --last-good")
     assert has(other) == "earlier"
+
+
+def test_a_return_to_the_last_good_values_succeeds_although_a_new_machine_is_unhealthy(fleet):
+    n1, = fleet.in_order(1)
+    run(n1, "kv put web/conf bad --wait applied", 1)
+    new = fleet.add()
+    run(new, f"service register web --check tcp://{new.ip}:9 --interval 1s")
+    fleet.sync(new, "--healthy", "web")
+    wait_until("it has the last good version", (new.home / "seen").exists)
+    said = run(n1, "kv put web/conf 2 --wait applied")
+    assert "halted: n2: " in said and "2 members have this version" in said
+    assert (has(n1), has(new)) == ("2", "2")

@@ -195,14 +195,10 @@ class FollowedRollout {
   }
 
   // The write has returned to the last good values, whose rollout a late member has halted. That does not matter to
-  // those that run, if they all have them.
+  // those that run, if they all have them. A member has a version only once its commands have succeeded.
   bool is_back_despite_halt() const {
-    const auto has_failed = [](const api::RolloutMember& member) {
-      return is_in_state(member, Rollout::MemberState::failed);
-    };
     return is_return_to_last_good() && is_in_state(last_, Rollout::State::halted) &&
-           last_.now.version == last_.good && members_lacking_good(last_).empty() &&
-           std::ranges::none_of(last_.members, has_failed);
+           last_.now.version == last_.good && members_lacking_good(last_).empty();
   }
 
   void await_going_back() {
@@ -214,7 +210,8 @@ class FollowedRollout {
 
   void await_success(const ApiClient& client) {
     for (const api::RolloutMember& member : last_.members) {
-      if (is_in_state(member, Rollout::MemberState::failed) && last_.now.stages == 0 &&
+      const bool is_back = is_return_to_last_good() && member.version == last_.good;
+      if (is_in_state(member, Rollout::MemberState::failed) && !is_back && last_.now.stages == 0 &&
           seen_at_ - began_ > kOldFailuresMax)
         return end(Error{Errc::wrong_state, member.name + ": " + member.note,
                          "`hearsay rollout status " + prefix_ + "` shows the others"});
@@ -264,6 +261,7 @@ class FollowedRollout {
       print_(rollout_remarks(last_));
       return end(std::move(delivery.error));
     }
+    if (is_back_despite_halt()) tell(last_.line);
     api::Rollout result = last_;
     if (is_return_to_last_good()) result.ended_in_trial.clear();  // they have ended in its earlier rollout
     const std::string warning = delivery.warning.empty() ? "" : "warning: " + printable(delivery.warning) + "\n";
