@@ -139,7 +139,7 @@ class StagedVersions final : public Feature {
   // Once the faults are over, an operator looks after what accidents have stopped.
   void each_second() override {
     if (!is_used_ || agents_.clock() < agents_.plan().duration) return;
-    if (!may_need_operator()) return;
+    if (!may_need_operator()) return join_agents_without_seed();
     if (++seconds_ % kOperatorPauseSeconds != 0) return;
     for (std::size_t tries = 0; tries < agents_.cluster().size(); ++tries) {
       operator_at_ = (operator_at_ + 1) % agents_.cluster().size();
@@ -314,6 +314,27 @@ class StagedVersions final : public Feature {
       if (row.status == Rollout::MemberState::down && may_give_up(row.name) &&
           (is_gone(place, row.name) || is_barred(row.name)))
         return order(place, status, {kRolledPrefix, Action::skip, row.name});
+    }
+  }
+
+  // An agent forgets its cluster when it leaves. If it starts again after its seed has gone, only a join can help.
+  void join_agents_without_seed() {
+    constexpr Place kSeed = 0;
+    if (is_member(kSeed)) return;
+    for (const Fault& fault : agents_.plan().faults) {
+      const bool is_back = fault.what == Fault::What::leave && is_member(fault.place);
+      if (is_back && machines_.at(fault.place).status.reason.contains("`hearsay join`"))
+        join_running_machine(fault.place);
+    }
+  }
+
+  void join_running_machine(Place place) {
+    for (const auto& [other, machine] : machines_) {
+      if (!is_member(other) || agents_.node(place).member(name_of(other))) continue;
+      agents_.say(place, "is told to join " + name_of(other));
+      const std::string address = to_string(agents_.config(other).advertise);
+      agents_.command(place, [&](CommandId id) { return Join{id, {address}}; });
+      return;
     }
   }
 
