@@ -276,3 +276,19 @@ def test_the_deletion_of_a_members_only_file_does_not_count_as_applied(fleet, tm
     said = run(n1, "file delete web/db --wait applied --timeout 60s", 1)
     assert "no other file is left for them: n2" in said
     assert (n2.home / "web/db").exists()
+
+
+def test_a_member_goes_back_to_no_files_if_its_first_one_is_bad(fleet, tmp_path):
+    n1, n2 = fleet.add("--tag", "role=web"), fleet.add("--tag", "role=db")
+    (tmp_path / "conf").write_text("1")
+    run(n1, f"file put {tmp_path}/conf --as web/site --tag role=web --wait all")
+    fleet.sync(n1, kind="file", then="true")
+    fleet.sync(n2, kind="file", then="grep -qv bad $HEARSAY_DIR/conf")
+    fleet.settle()
+    (tmp_path / "conf").write_text("bad")
+    assert "1 member has the version before" in run(n1, f"file put {tmp_path}/conf --as web/conf --tag role=db --wait applied", 1)
+    assert not (n2.home / "web/conf").is_symlink()
+    run(n1, "file delete web/conf --wait applied --timeout 60s")
+    (tmp_path / "conf").write_text("2")
+    run(n1, f"file put {tmp_path}/conf --as web/conf --tag role=db --wait applied")
+    assert has(n2) == "2"

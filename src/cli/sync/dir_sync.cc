@@ -221,8 +221,9 @@ bool DirSync::replace(const Files& files) {
   return apply({files.begin(), files.end()});
 }
 
-void DirSync::replace_now(const Files& files, bool will_retry) {
-  will_retry_ = will_retry;
+void DirSync::replace_now(const Files& files, Attempt attempt) {
+  will_retry_ = attempt == Attempt::lasting;
+  may_go_back_to_nothing_ = attempt == Attempt::trial;
   again_.reset();
   failed_.reset();
   replace(files);
@@ -242,6 +243,11 @@ void DirSync::go_back() {
     done_well();
   } else {
     run_then(Purpose::going_back);
+  }
+  // The command may need files, and has never had to work without them.
+  if (failed_ && dir_.present_files().empty()) {
+    dir_.set_told();
+    done_well();
   }
 }
 
@@ -289,6 +295,12 @@ bool DirSync::write() {
     return false;
   }
   if (!options_.stages) dir_.drop_fallback();  // a later sync with --stages begins from this version
+  if (may_go_back_to_nothing_ && dir_.present().empty() && !dir_.has_fallback()) {
+    if (const auto made = dir_.make_empty_fallback(); !made) {
+      dir_.refuse();
+      return fail_for_now(made.error());
+    }
+  }
   if (const auto done = dir_.switch_to(wanted_, kind_.contents); !done) return fail_for_now(done.error());
   const std::size_t files = wanted_.files().size() - wanted_.files().count(std::string(kTemplatesFile));
   terminal_.out(printable(dir_.path()) + " is up to date: " + counted(files, "file", "files") + "\n");

@@ -83,8 +83,13 @@ class DirSync {
   void tell_ready();
   SyncSupervisor& supervisor() { return supervisor_; }
 
+  enum class Attempt : std::uint8_t {
+    lasting,      // a failure is retried
+    first_trial,  // it is not, and there is no good version to go back to
+    trial,        // a directory without files goes back to that, because the good version has none for it
+  };
   // As replace(), but it does not wait for the retry of an earlier failure.
-  void replace_now(const Files& files, bool will_retry);
+  void replace_now(const Files& files, Attempt attempt);
   // Switches to the fallback without `--check`, and runs `--then`, even if this process was told to end.
   void go_back();
   // Another command has written the present files, so --check must see them even if they stay.
@@ -183,6 +188,7 @@ class DirSync {
   std::optional<std::chrono::steady_clock::time_point> again_;
   bool is_unchecked_ = false;
   bool will_retry_ = true;
+  bool may_go_back_to_nothing_ = false;
   Duration pause_{};
   std::optional<Failed> failed_;  // the last failure
 };

@@ -359,6 +359,14 @@ void LinkedDir::keep_as_fallback() const {
   (void)put_link(present(), kFallback);
 }
 
+Result<void> LinkedDir::make_empty_fallback() {
+  const fs::path version = new_path(kVersion);
+  std::error_code error;
+  fs::create_directory(version, error);
+  if (error) return io_error("make the directory " + version.string(), error);
+  return put_link(version.filename().string(), kFallback);
+}
+
 void LinkedDir::drop_fallback() const { ::unlink((fs::path(path_) / kFallback).c_str()); }
 
 Result<void> LinkedDir::switch_to_fallback() {

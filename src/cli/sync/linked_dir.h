@@ -66,6 +66,8 @@ class LinkedDir {
   bool has_fallback() const;
   bool is_at_fallback() const;
   void keep_as_fallback() const;
+  // For a directory that has no version yet. Errors: io.
+  Result<void> make_empty_fallback();
   void drop_fallback() const;
   // Makes readers see the fallback. It needs no room on the disk. Errors: io. REQUIRES: there are no spare
   // versions.

@@ -74,6 +74,7 @@ class SyncedMachine final : public services::rollout::Machine {
   void log(const std::string& line) override { sync_.print_message(line); }
 
   Readiness prepare(const std::string& version, const std::string& good) override {
+    has_good_version_ = !good.empty();
     if (!source_.readiness) return {};
     if (version == ready_) return last_;
     // The cause has numbers that change all the time, and each new text is gossiped.
@@ -117,7 +118,8 @@ class SyncedMachine final : public services::rollout::Machine {
     awaited_.clear();
     if (is_trial) log("it is this member's turn to try version " + version);
     const std::string before = sync_.dir().present();
-    sync_.replace_now(*files, !is_trial);
+    using enum DirSync::Attempt;
+    sync_.replace_now(*files, !is_trial ? lasting : has_good_version_ ? trial : first_trial);
     compared_ = {};
     if (source_.find_files) files_ = source_.find_files(*values);
     if (interrupts_.wait(0)) return Applied::interrupted;
@@ -153,6 +155,7 @@ class SyncedMachine final : public services::rollout::Machine {
   std::pair<std::string, Tags> compared_;  // a version that is whole with these tags
   std::string awaited_;                    // what the templates lack
   std::optional<RolloutFiles> files_;
+  bool has_good_version_ = false;
   Readiness last_;
   std::chrono::steady_clock::time_point looked_at_{};
 };
