@@ -292,3 +292,21 @@ def test_a_member_goes_back_to_no_files_if_its_first_one_is_bad(fleet, tmp_path)
     (tmp_path / "conf").write_text("2")
     run(n1, f"file put {tmp_path}/conf --as web/conf --tag role=db --wait applied")
     assert has(n2) == "2"
+
+
+def test_a_halted_file_can_be_taken_back_while_its_group_has_no_member(fleet, tmp_path):
+    n1, n2 = fleet.add(), fleet.add("--tag", "role=db")
+    (tmp_path / "conf").write_text("1")
+    run(n1, f"file put {tmp_path}/conf --as web/site --wait all")
+    run(n1, f"file put {tmp_path}/conf --as web/conf --tag role=db --wait all")
+    fleet.sync(n1, kind="file", then="true")
+    fleet.sync(n2, kind="file")
+    fleet.settle()
+    (tmp_path / "conf").write_text("bad")
+    run(n1, f"file put {tmp_path}/conf --as web/conf --tag role=db --wait applied", 1)
+    n2.sync.terminate()
+    n2.sync.wait()
+    n2.put_tags({})
+    wait_until("nobody has the tag", lambda: "role=db" not in run(n1, "members"))
+    assert "no member that is up matches --tag" in run(n1, f"file put {tmp_path}/conf --as web/conf --tag role=db")
+    assert "no member whose sync is running gets web/conf" in run(n1, "file rollback web/conf --wait applied --timeout 60s")

@@ -127,7 +127,7 @@ class FileRoutes {
       const std::string name = request.name, key = key_of_file(name);
       auto record = rollback_target(reader_of(cluster_), view, name, own(), request.to);
       if (!record) return reply.fail(record.error());
-      if (const auto error = transfer::validate_put(view, name, record->mode, record->where))
+      if (const auto error = transfer::validate_announcement(view, name, record->mode, record->where))
         return reply.fail(*error);
       if (request.signed_) return reply.send({.key = key, .value = encode(*record)});
       if (files_.needs_signature(key)) return reply.fail(lacks_signature(name));

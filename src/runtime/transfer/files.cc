@@ -153,7 +153,7 @@ Result<FileInfo> Files::rollback(const std::string& name, const std::string& key
   const auto view = view_of(host_);
   auto record = services::files::rollback_target(reader_of(host_), view, name, engine_->progress());
   if (!record) return Failure(record.error());
-  if (auto error = transfer::validate_put(view, name, record->mode, record->where))
+  if (auto error = transfer::validate_announcement(view, name, record->mode, record->where))
     return Failure(*std::move(error));
   return announce(host_, name, encode(*record), key_file).map([&](const KvVersion& version) {
     return services::files::info_of({name, *record, version}, engine_->progress(), view.self().member.tags);

@@ -57,20 +57,26 @@ Result<files::Record> Upload::finish() {
 
 std::optional<Error> validate_put(const files::View& view, const std::string& name, std::uint32_t mode,
                                   const Tags& where) {
+  if (auto error = validate_announcement(view, name, mode, where)) return error;
+  const files::Announced* present = view.find(name);
+  const auto has_tags = [&](const files::MemberFiles& holder) {
+    return std::ranges::includes(holder.member.tags, where);
+  };
+  if (present == nullptr || present->record.where == where || std::ranges::any_of(view.members, has_tags))
+    return std::nullopt;
+  return Error{Errc::invalid_argument, "no member has these tags, so all would lose the present " + name,
+               "compare them with the tags in `hearsay members`"};
+}
+
+std::optional<Error> validate_announcement(const files::View& view, const std::string& name, std::uint32_t mode,
+                                           const Tags& where) {
   if (auto error = fault_of_file_name(name)) return error;
   if (auto error = files::validate_where(where)) return error;
   if (mode > 0777)
     return Error{Errc::invalid_argument, "the mode is above 777",
                  "special bits do not travel; in a program, write it in octal: 0755"};
   const auto& all = view.files;
-  if (view.find(name) != nullptr) {
-    const auto has_tags = [&](const files::MemberFiles& holder) {
-      return std::ranges::includes(holder.member.tags, where);
-    };
-    if (std::ranges::any_of(view.members, has_tags)) return std::nullopt;
-    return Error{Errc::invalid_argument, "no member has these tags, so all would lose the present " + name,
-                 "compare them with the tags in `hearsay members`"};
-  }
+  if (view.find(name) != nullptr) return std::nullopt;
   for (const files::Announced& file : all) {
     if (!name.starts_with(file.name + "/") && !file.name.starts_with(name + "/")) continue;
     return Error{Errc::invalid_argument,

@@ -39,5 +39,8 @@ class Upload {
 // Why this file cannot be announced beside the others; none: it can.
 std::optional<Error> validate_put(const files::View& view, const std::string& name, std::uint32_t mode,
                                   const Tags& where);
+// The same without the guard against mistyped tags, for a version that the cluster has had before.
+std::optional<Error> validate_announcement(const files::View& view, const std::string& name, std::uint32_t mode,
+                                           const Tags& where);
 
 }  // namespace hearsay::transfer
