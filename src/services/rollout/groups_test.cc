@@ -155,6 +155,15 @@ TEST_F(RolloutWithEndingGroup, a_change_that_shuts_down_one_member_after_another
   EXPECT_TRUE(verdict().failure.failure.starts_with("3 members have shut down"));
 }
 
+TEST_F(RolloutGroups, a_sync_of_release_0_4_that_cannot_try_a_tagged_file_blocks_the_rollout) {
+  Report& report = facts.members.at("a").report;
+  report.format = 0;
+  report.note = "it is waiting for web/db";
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::running);
+  report.note = "it cannot try web/db, which is for other members (--where); skip it, or give each group a prefix";
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::member_stuck);
+}
+
 // The changes are for a group that has no member.
 class RolloutForNobody : public RolloutFleet {
  protected:

@@ -103,10 +103,15 @@ Wait wait_for_any_member(const JudgedRun& judged) {
           Cause::too_few_members};
 }
 
+// Release 0.4 has no field for that. Its sync cannot begin if the version has a file for other members.
+bool is_stuck(const Report& report) {
+  return report.is_stuck || (report.format < kReportFormat && report.note.starts_with("it cannot try "));
+}
+
 // It holds a turn that it cannot use.
 std::optional<Wait> wait_for_hindered_member(const JudgedRun& judged, const std::string& name) {
   const Participant& member = judged.facts.member(name);
-  if (member.is_up() && member.report.is_stuck) return Wait{name + ": " + member.report.note, Cause::member_stuck};
+  if (member.is_up() && is_stuck(member.report)) return Wait{name + ": " + member.report.note, Cause::member_stuck};
   if (member.is_barred && member.presence == Presence::unsure && !member.barred_word.note.empty())
     return Wait{name + " has lost its permission, and " + member.barred_word.note, Cause::member_silent};
   if (member.is_barred && member.lacks_result && member.absent_for >= kAbsentWait + kReportWait)
