@@ -41,7 +41,7 @@ inline constexpr std::size_t kRolloutsMax = 256;
 // For the keys under one prefix.
 inline constexpr std::size_t kRolloutKeysMax = 20'000;
 inline constexpr std::size_t kRolloutBytesMax = std::size_t{16} << 20;
-// For one member (StepRollout::groups). That is more than the changes of all files of a cluster can make.
+// For one version (StepRollout::groups). That is more than the changes of all files of a cluster can make.
 inline constexpr std::size_t kRolloutGroupsMax = 1024;
 
 // What a member's version does not tell about its directory, if tags decide who gets which file. These are names of
@@ -177,6 +177,10 @@ struct StepRollout {
   std::vector<std::string> groups{};
   // For a prefix of files. The status shows them, so that a writer can tell who has applied its change.
   std::optional<RolloutFiles> files{};
+  // The names of all groups of the version in `prepared`, also of those that this member is not in, and up to
+  // kRolloutGroupsMax. A name must stay the same for as long as its change does, and no longer. A change that was
+  // being tried when a version was stopped must then pass in a later one, even if its group has no member.
+  std::vector<std::string> all_groups{};
 };
 std::optional<Error> fault_of(const StepRollout& step);
 

@@ -294,7 +294,7 @@ def test_a_member_goes_back_to_no_files_if_its_first_one_is_bad(fleet, tmp_path)
     assert has(n2) == "2"
 
 
-def test_a_halted_file_can_be_taken_back_while_its_group_has_no_member(fleet, tmp_path):
+def halt_file_and_end_its_group(fleet, tmp_path):
     n1, n2 = fleet.add(), fleet.add("--tag", "role=db")
     (tmp_path / "conf").write_text("1")
     run(n1, f"file put {tmp_path}/conf --as web/site --wait all")
@@ -306,7 +306,23 @@ def test_a_halted_file_can_be_taken_back_while_its_group_has_no_member(fleet, tm
     run(n1, f"file put {tmp_path}/conf --as web/conf --tag role=db --wait applied", 1)
     n2.sync.terminate()
     n2.sync.wait()
-    n2.put_tags({})
-    wait_until("nobody has the tag", lambda: "role=db" not in run(n1, "members"))
+    run(n2, "leave")
+    wait_until("nobody has the tag", lambda: "role=db" not in run(n1, "members --status alive"))
+    return n1
+
+
+def test_a_halted_file_does_not_pass_with_another_change_while_its_group_has_no_member(fleet, tmp_path):
+    n1 = halt_file_and_end_its_group(fleet, tmp_path)
+    good = rollout(n1)["good"]
+    run(n1, f"file put {tmp_path}/conf --as web/site")
+    wait_until("it is blocked", lambda: "take that change back" in rollout(n1)["reason"], 60)
+    assert (rollout(n1)["state"], rollout(n1)["good"]) == ("blocked", good)
+    run(n1, "file rollback web/conf")
+    run(n1, "rollout status web --wait --timeout 60s")
+    assert (n1.home / "web/site").read_text() == "bad"
+
+
+def test_a_halted_file_can_be_taken_back_while_its_group_has_no_member(fleet, tmp_path):
+    n1 = halt_file_and_end_its_group(fleet, tmp_path)
     assert "no member that is up matches --tag" in run(n1, f"file put {tmp_path}/conf --as web/conf --tag role=db")
     assert "no member whose sync is running gets web/conf" in run(n1, "file rollback web/conf --wait applied --timeout 60s")

@@ -112,7 +112,8 @@ void step_rollout(Cluster& cluster, const api::RolloutStep& given, const ReplyWi
                    .health_pending = std::chrono::milliseconds(given.health_pending_ms),
                    .process = given.process,
                    .groups = given.groups,
-                   .files = given.files.transform(&convert_files<RolloutFiles, api::RolloutFiles>)};
+                   .files = given.files.transform(&convert_files<RolloutFiles, api::RolloutFiles>),
+                   .all_groups = given.all_groups};
   if (given.task_max_ms != 0) step.task_max = std::chrono::milliseconds(given.task_max_ms);
   cluster.ask(std::move(step), reply.with([given](const RolloutTask& task) {
     return api::RolloutTask{task.id,          task.version,  task.is_trial,

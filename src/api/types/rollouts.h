@@ -91,7 +91,8 @@ HEARSAY_STRUCT(RolloutStep, "How this member is. Send it twice a second.",
   (Int, health_pending_ms, "How long ago the oldest check began whose result is still open. A soak does not end while one is open that began in it.", kOmitEmpty, range(0, UINT32_MAX)),
   (Text, process, "Differs with each start of the program. Without it, a crash during the first task of a process is missed.", kOmitEmpty),
   (List<Text>, groups, "If the version in `prepared` has changes that only some members get: a name for each such group that this member is in, up to 1,024. Each group has a first stage of its own.", kOmitEmpty),
-  (Optional<RolloutFiles>, files, "For a prefix of files. The status shows them, so that a writer can tell who has applied its change.", kOmitEmpty));
+  (Optional<RolloutFiles>, files, "For a prefix of files. The status shows them, so that a writer can tell who has applied its change.", kOmitEmpty),
+  (List<Text>, all_groups, "The names of all groups of that version, also of those that this member is not in. A name must stay the same for as long as its change does, and no longer. A change that was being tried when a version was stopped must then pass in a later one.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutTask, "What this member should have.",
   (Text, id, "Apply `version` unless this is empty, or the same as `done`."),

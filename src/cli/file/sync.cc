@@ -148,15 +148,17 @@ Readiness readiness_of_contents(const ApiClient& client, const std::string& pref
 Readiness readiness_for(const ApiClient& client, const std::string& prefix, const Files& next, const Files& good) {
   const auto own = client.call(api::kGetTags);
   if (!own) return {"it is waiting for " + own.error().cause};
-  if (is_for_others(next, good, own->tags)) return {.is_excluded = true};
-  // Each file makes at most two groups, and each deleted one a third. But puts at the same moment can exceed the
+  // Each file makes at most three groups, and each deleted one a fourth. But puts at the same moment can exceed the
   // limit on names.
-  static_assert(kRolloutGroupsMax > 3 * kFileNamesMax);
-  std::vector<std::string> groups = groups_of_changes(next, good, own->tags);
-  if (groups.size() > kRolloutGroupsMax)
-    return {std::format("its changes have more than {} different sets of --tag", kRolloutGroupsMax), true};
+  static_assert(kRolloutGroupsMax >= 4 * kFileNamesMax);
+  GroupNames groups = groups_of_changes(next, good, own->tags);
+  if (groups.all.size() > kRolloutGroupsMax)
+    return {std::format("the version has more than {} changes that are only for some members", kRolloutGroupsMax),
+            true};
+  if (is_for_others(next, good, own->tags)) return {.is_excluded = true, .all_groups = std::move(groups.all)};
   Readiness readiness = readiness_of_contents(client, prefix, next);
-  readiness.groups = std::move(groups);
+  readiness.groups = std::move(groups.own);
+  readiness.all_groups = std::move(groups.all);
   return readiness;
 }
 

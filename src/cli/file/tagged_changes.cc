@@ -1,8 +1,11 @@
 #include "cli/file/tagged_changes.h"
 
-#include <set>
+#include <algorithm>
+#include <map>
+#include <optional>
 
 #include "services/files/record.h"
+#include "services/rollout/records.h"
 
 namespace hearsay::cli {
 namespace {
@@ -15,13 +18,50 @@ Files own_announcements(Files announcements, const Tags& tags) {
   return announcements;
 }
 
-// Such as "role=db,zone=a,". Empty: the file is for all members.
-std::string receivers_of(const std::string& announcement) {
-  std::string text;
-  if (const auto record = services::files::decode_record(announcement)) {
-    for (const auto& [name, value] : record->where) text += name + "=" + value + ",";
+using services::files::Record;
+
+// The members that have the tags in `with`, and not those in `without`.
+struct GroupOfFile {
+  std::string name;
+  Tags with;
+  std::optional<Tags> without{};
+};
+
+std::map<std::string, Record> records_of(const Files& announcements) {
+  std::map<std::string, Record> records;
+  for (const auto& [name, announcement] : announcements) {
+    if (auto record = services::files::decode_record(announcement)) records.emplace(name, *std::move(record));
   }
-  return text;
+  return records;
+}
+
+// Without the member that has put it, so that the same file gets the same name again.
+std::string change_name(const char* kind, const std::string& file, Record record) {
+  record.origin = record.zone = "";
+  return std::string(kind) + " " + services::rollout::id_of({file, services::files::encode(record)});
+}
+
+std::vector<GroupOfFile> find_groups(const Files& next, const Files& good) {
+  const auto after = records_of(next);
+  const auto before = records_of(next == good ? Files{} : good);
+  std::vector<GroupOfFile> groups;
+  for (const auto& [name, record] : after) {
+    const auto earlier = before.find(name);
+    if (earlier != before.end() && earlier->second == record) continue;
+    if (!record.where.empty()) groups.push_back({change_name("gets", name, record), record.where});
+    if (earlier == before.end()) continue;
+    // A wider --tag brings the file to members that have never had it, and a narrower one takes it from some.
+    const Tags& had = earlier->second.where;
+    if (!std::ranges::includes(record.where, had))
+      groups.push_back({change_name("gains", name, record), record.where, had});
+    if (!std::ranges::includes(had, record.where))
+      groups.push_back({change_name("loses", name, record), had, record.where});
+  }
+  for (const auto& [name, record] : before) {
+    if (!after.contains(name) && !record.where.empty())
+      groups.push_back({change_name("deletes", name, record), record.where});
+  }
+  return groups;
 }
 
 }  // namespace
@@ -31,27 +71,14 @@ bool is_for_others(const Files& next, const Files& good, const Tags& tags) {
   return next != good && (own.empty() || own == own_announcements(good, tags));
 }
 
-std::vector<std::string> groups_of_changes(const Files& next, const Files& good, const Tags& tags) {
-  const Files after = own_announcements(next, tags);
-  const Files before = next == good ? Files{} : own_announcements(good, tags);
-  std::set<std::string> groups;
-  for (const auto& [name, announcement] : after) {
-    const auto earlier = before.find(name);
-    if (earlier != before.end() && earlier->second == announcement) continue;
-    const std::string receivers = receivers_of(announcement);
-    // A wider --tag brings the file to members that have never had it.
-    const bool is_widened = earlier == before.end() && good.contains(name) && next != good;
-    if (!receivers.empty()) groups.insert("gets " + receivers);
-    if (is_widened) groups.insert("gains " + receivers + " beyond " + receivers_of(good.at(name)));
+GroupNames groups_of_changes(const Files& next, const Files& good, const Tags& tags) {
+  GroupNames names;
+  for (const GroupOfFile& group : find_groups(next, good)) {
+    names.all.push_back(group.name);
+    const bool is_left_out = group.without && std::ranges::includes(tags, *group.without);
+    if (std::ranges::includes(tags, group.with) && !is_left_out) names.own.push_back(group.name);
   }
-  for (const auto& [name, announcement] : before) {
-    if (after.contains(name)) continue;
-    // A deleted file is lost by all that had it, and one with a narrower --tag only by some of them.
-    const std::string left_to = next.contains(name) ? receivers_of(next.at(name)) : "";
-    const std::string receivers = receivers_of(announcement);
-    if (!receivers.empty() || !left_to.empty()) groups.insert("loses " + receivers + " outside " + left_to);
-  }
-  return {groups.begin(), groups.end()};
+  return names;
 }
 
 }  // namespace hearsay::cli

@@ -14,8 +14,12 @@ namespace hearsay::cli {
 // none would be left.
 bool is_for_others(const Files& next, const Files& good, const Tags& tags);
 
-// See StepRollout::groups: one for each --tag of a file that this member gets or loses. A late member may come from
-// any version, so all its files count if `next` is the good one.
-std::vector<std::string> groups_of_changes(const Files& next, const Files& good, const Tags& tags);
+// See StepRollout::groups and all_groups: one for each file that only some members get or lose. A late member may
+// come from any version, so all files count if `next` is the good one.
+struct GroupNames {
+  std::vector<std::string> own;
+  std::vector<std::string> all;
+};
+GroupNames groups_of_changes(const Files& next, const Files& good, const Tags& tags);
 
 }  // namespace hearsay::cli

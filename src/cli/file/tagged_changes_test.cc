@@ -12,7 +12,7 @@ class TaggedChanges : public testing::Test {
   static std::string file(std::uint64_t size, Tags where = {}) {
     return services::files::encode({.contents = {size}, .origin = "n1", .where = std::move(where)});
   }
-  std::vector<std::string> groups(const Tags& tags) const { return groups_of_changes(next, good, tags); }
+  std::vector<std::string> groups(const Tags& tags) const { return groups_of_changes(next, good, tags).own; }
 
   const Tags db{{"role", "db"}};
   const Tags web{{"role", "web"}};
@@ -47,6 +47,16 @@ TEST_F(TaggedChanges, those_that_gain_a_file_are_a_group_even_if_all_members_get
   next["db"] = file(1);
   EXPECT_TRUE(groups(db).empty());
   EXPECT_EQ(groups(web).size(), 1u);
+}
+
+TEST_F(TaggedChanges, a_group_keeps_its_name_for_as_long_as_its_change_stays) {
+  next["db"] = file(2, db);
+  const std::vector<std::string> first = groups(db);
+  next["all"] = file(2);
+  next["db"] = services::files::encode({.contents = {2}, .origin = "n2", .where = db});
+  EXPECT_EQ(groups_of_changes(next, good, web).all, first);
+  next["db"] = file(3, db);
+  EXPECT_NE(groups(db), first);
 }
 
 TEST_F(TaggedChanges, all_tagged_files_count_for_a_late_member) {

@@ -29,6 +29,7 @@ class SavedRolloutReader {
     keep("last");
     keep(rollout::kRestoringRecord);
     keep("good/");
+    keep(rollout::kSuspectGroupsFolder);
     read_good_keys();
     if (!last.run.empty()) keep_run(last.run, out_.present == out_.good);
     if (out_.present == out_.good) return std::move(out_);

@@ -184,6 +184,7 @@ Result<RolloutTask> send_step(const ApiClient& client, const StepRollout& step, 
   full.health_pending_ms = step.health_pending / kMs;
   full.process = step.process;
   full.groups = step.groups;
+  full.all_groups = step.all_groups;
   if (step.files) full.files = api::RolloutFiles{step.files->tagged, step.files->kept};
   auto task = client.call(api::kStepRollout, full, patience);
   // During an upgrade, the agent may still be of release 0.4, which refuses the further fields.

@@ -113,9 +113,10 @@ struct Run {
 
 struct Facts {
   std::string prefix;
-  Run present{};                      // of the values under the prefix
-  Run good{};                         // of the last version that has passed all stages
-  std::set<std::string> once_good{};  // the versions in the history that have passed all stages
+  Run present{};                           // of the values under the prefix
+  Run good{};                              // of the last version that has passed all stages
+  std::set<std::string> once_good{};       // the versions in the history that have passed all stages
+  std::set<std::string> suspect_groups{};  // of versions that were stopped since the last good one
   // The present version is the last good one without some keys. Known only if its plan gives nobody a place.
   bool only_deletes = false;
   bool has_other_run = false;  // the history has one besides the present one, even if it never ended

@@ -68,6 +68,7 @@ StepRollout Follower::next_step() {
   step_.prepared = reports_task ? task_.version : task_.next;
   if (!step_.prepared->empty()) readiness = machine_.prepare(*step_.prepared, task_.good);
   step_.groups = readiness.groups;
+  step_.all_groups = readiness.all_groups;
   step_.files = machine_.files();
   if (reports_task && readiness.waits_for.empty())
     readiness = {.waits_for = begin_error_, .is_stuck = is_begin_overdue_};

@@ -25,6 +25,7 @@ class Machine {
     bool is_stuck = false;
     bool is_excluded = false;
     std::vector<std::string> groups{};  // see StepRollout::groups
+    std::vector<std::string> all_groups{};
   };
   virtual Readiness prepare(const std::string& version, const std::string& good) = 0;
 

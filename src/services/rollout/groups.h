@@ -26,6 +26,7 @@ class Groups {
   Groups(const Facts& facts, const Run& run, const std::vector<std::string>& order, const std::string& stages);
 
   bool are_all_proven() const { return first_stage_of_unproven_.empty(); }
+  bool is_proven(const std::string& group) const { return proven_.contains(group); }
   // Whether each group of this member has passed its first stage.
   bool are_proven(const Participant& member) const;
   // Those of these members that no group holds back, if they take their turns in this order.

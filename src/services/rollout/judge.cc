@@ -8,6 +8,7 @@
 #include "services/rollout/first_version.h"
 #include "services/rollout/plan.h"
 #include "services/rollout/stages.h"
+#include "services/rollout/suspect_groups.h"
 #include "services/rollout/waits.h"
 
 namespace hearsay::services::rollout {
@@ -105,6 +106,7 @@ class Judge {
     verdict_.course = Course::go_back;
     verdict_.due = Due::halt;
     verdict_.failure = failure;
+    if (!is_late_) verdict_.failure.suspects = suspects_of_halt(facts_, queue_, failure.member);
     out_.stage = failure.stage;
     say(State::running, "stopping: " + failure.failure);
   }
@@ -143,6 +145,7 @@ class Judge {
     if (!(is_untried || have_enough_passed(revised)) || awaits_new_group_member(revised, facts_))
       return give_turns();
     if (const auto failure = find_unhealthy_majority(judged_, revised)) return halt(*failure);
+    if (awaits_suspect_group(facts_, queue_)) return give_turns();
     out_.stage = out_.stages;
     verdict_.due = Due::good;
     say(State::running, is_untried ? "no member gets its changes, and the result is being recorded"

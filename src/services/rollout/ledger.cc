@@ -245,6 +245,9 @@ void Ledger::read_records(Facts& facts, const KvVersion& written) const {
   for (const KvEntry& entry : read(ListKv{key("end/")})) {
     if (const End end = decode<End>(entry.value); end.failure.empty()) facts.once_good.insert(end.version);
   }
+  facts.suspect_groups.clear();
+  for (const KvEntry& entry : read(ListKv{key(kSuspectGroupsFolder)}))
+    facts.suspect_groups.merge(decode<SuspectGroups>(entry.value).groups);
   for (Run* run : {&facts.good, &facts.present}) {
     run->plan = record<Plan>("plan/" + run->id);
     read_run(*run);
@@ -318,6 +321,13 @@ std::vector<KvChange> Ledger::copy_present() const {
   return changes;
 }
 
+// Its key is a hash, so that a concurrent halt by another member does not replace it.
+void Ledger::add_suspect_groups(const End& halt, std::vector<KvChange>& changes) const {
+  if (halt.suspects.groups.empty()) return;
+  const std::string text = encode(halt.suspects);
+  changes.push_back({key(kSuspectGroupsFolder + id_of({text})), text});
+}
+
 std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, const Verdict& verdict) const {
   std::vector<KvChange> changes;
   switch (verdict.due) {
@@ -336,6 +346,7 @@ std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, cons
     case Verdict::Due::halt:
       changes = {{key("halt/" + run.trial()), encode(verdict.failure)},
                  {key("end/" + run.id), encode(verdict.failure)}};
+      add_suspect_groups(verdict.failure, changes);
       break;
     case Verdict::Due::good:
       changes = copy_present();
@@ -346,6 +357,9 @@ std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, cons
         changes.push_back(
             {key("end/" + run.id), encode(End{run.orders.attempt, verdict.rollout.stage, "", run.version})});
       }
+      // Their changes have passed now, or were taken back.
+      for (const KvEntry& entry : read(ListKv{.prefix = key(kSuspectGroupsFolder), .values = false}))
+        changes.push_back({entry.key});
       changes.push_back({key("last"), encode(GoodVersion{run.version, run.id})});
       break;
   }
@@ -361,6 +375,7 @@ WriteKv Ledger::write_for(const Run& before, const Run& after) const {
   }
   // Also if it is repeated, because only a write with a halt gets the reserve of a full disk.
   if (after.halt && after.orders.is_aborted) {
+    add_suspect_groups(*after.halt, changes);
     End abort = *after.halt;
     abort.attempt = after.orders.attempt;
     abort.is_abort = true;

@@ -69,6 +69,7 @@ class Ledger {
   std::optional<End> halt_of_other_run(const Run& run, const KvVersion& written) const;
   std::vector<KvChange> delete_old_runs(const Facts& facts) const;
   std::vector<KvChange> copy_present() const;
+  void add_suspect_groups(const End& halt, std::vector<KvChange>& changes) const;
 
   const ServiceRegistry& services_;
   const std::string prefix_;

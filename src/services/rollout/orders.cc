@@ -5,6 +5,7 @@
 #include "base/utf8.h"
 #include "services/rollout/first_version.h"
 #include "services/rollout/plan.h"
+#include "services/rollout/suspect_groups.h"
 
 namespace hearsay::services::rollout {
 namespace {
@@ -31,7 +32,10 @@ Result<Run> after_abort(Run run, const Facts& facts) {
                 "to go back, write the earlier values");
   run.orders.is_aborted = true;
   if (!run.halt)
-    run.halt = End{.attempt = run.orders.attempt, .failure = "an operator has stopped it", .version = run.version};
+    run.halt = End{.attempt = run.orders.attempt,
+                   .failure = "an operator has stopped it",
+                   .version = run.version,
+                   .suspects = suspects_of_abort(facts)};
   // The history, and the deletion of old records, go by the plans.
   if (!run.plan) run.plan = make_plan(facts);
   return run;

@@ -5,6 +5,7 @@
 #include <span>
 
 #include "services/rollout/shutdown_limit.h"
+#include "services/rollout/suspect_groups.h"
 #include "services/rollout/turn_order.h"
 
 namespace hearsay::services::rollout {
@@ -290,8 +291,8 @@ class Revision {
 
   void add_outsiders() {
     // If they could always join the last stage, steady growth would never let it end.
-    const bool has_room =
-        !queue_.is_in_last_stage() || !would_queue_suffice() || awaits_new_group_member(plan_, facts_);
+    const bool has_room = !queue_.is_in_last_stage() || !would_queue_suffice() ||
+                          awaits_new_group_member(plan_, facts_) || awaits_suspect_group(facts_, queue_);
     const std::set<std::string> placed(plan_.order.begin(), plan_.order.end());
     for (const std::string& name : queue_.counted) {
       if (placed.contains(name)) continue;

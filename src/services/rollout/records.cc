@@ -123,6 +123,8 @@ template std::string encode(Plan);
 template Plan decode(std::string_view);
 template std::string encode(Orders);
 template Orders decode(std::string_view);
+template std::string encode(SuspectGroups);
+template SuspectGroups decode(std::string_view);
 template std::string encode(End);
 template End decode(std::string_view);
 

@@ -65,7 +65,8 @@ struct Report {
   // StepRollout::groups of the version that it has last prepared, each as that version, a dot and a hash of the
   // name.
   std::set<std::string> groups{};
-  bool names_files = false;  // its program sends StepRollout::files
+  std::set<std::string> suspect_groups{};  // the same of those in StepRollout::all_groups (suspect_groups.h)
+  bool names_files = false;                // its program sends StepRollout::files
   std::vector<std::string> tagged_files{};
   std::vector<std::string> kept_files{};
 
@@ -127,6 +128,7 @@ struct Report {
     field("excluded", excluded);
     field("postponed", postponed);
     field("group", groups);
+    field("suspect_group", suspect_groups);
     field("names_files", names_files);
     field("tagged_file", tagged_files);
     field("kept_file", kept_files);
@@ -272,6 +274,13 @@ struct Orders {
   }
 };
 
+// The groups whose changes may have stopped a version, as in Report::groups (suspect_groups.h).
+inline constexpr const char* kSuspectGroupsFolder = "suspect/";
+struct SuspectGroups {
+  std::set<std::string> groups{};
+  void each(auto field) { field("group", groups); }
+};
+
 // How an attempt has ended.
 struct End {
   std::uint32_t attempt = 0;
@@ -282,6 +291,7 @@ struct End {
   bool is_by_silence = false;  // that member went down, and has reported no failure
   bool is_partial = false;     // a restore has written only a part of the version
   bool is_abort = false;
+  SuspectGroups suspects{};  // they get a record of their own, which outlasts the history
   // Only a `resume` ends an abort. A skip may begin another attempt if its agent has not heard of the abort.
   bool is_abort_in_force(const Orders& orders) const {
     return is_abort && attempt + orders.attempts_by_skip >= orders.attempt;

@@ -6,6 +6,7 @@
 #include "services/rollout/groups.h"
 #include "services/rollout/queue.h"
 #include "services/rollout/session.h"
+#include "services/rollout/suspect_groups.h"
 
 namespace hearsay::services::rollout {
 
@@ -165,6 +166,7 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
   }
   if (is_prepared && !is_excluded && &run == &in.facts.present) report_.excluded.clear();
   if (is_prepared) report_.groups = group_ids(run.version, step.groups);
+  if (is_prepared && &run == &in.facts.present) report_.suspect_groups = suspects_among(step.all_groups, in.facts);
   const bool is_ready = is_prepared ? step.not_ready.empty() : !step.prepared;
   // It cannot speak for a change that it does not get. After the stages it catches up like any other.
   const bool stands_aside = is_excluded && &run == &in.facts.present;

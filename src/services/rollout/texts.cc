@@ -1,4 +1,5 @@
 // The words and checks of hearsay/rollouts.h.
+#include <algorithm>
 #include <array>
 
 #include "hearsay/rollouts.h"
@@ -31,9 +32,9 @@ std::optional<Error> fault_of(const StepRollout& step) {
   if (step.task_max <= Duration{}) return wrong("a task has no time", "allow some");
   if (step.health_age < Duration{} || step.health_pending < Duration{})
     return wrong("the age of the health is negative", "give 0 or more");
-  if (step.groups.size() > kRolloutGroupsMax)
+  if (std::max(step.groups.size(), step.all_groups.size()) > kRolloutGroupsMax)
     return Error{Errc::invalid_argument,
-                 "a member can be in at most " + std::to_string(kRolloutGroupsMax) + " groups",
+                 "a version can have at most " + std::to_string(kRolloutGroupsMax) + " groups",
                  "roll out the changes in several versions"};
   if (step.files && bytes_of(step.files->tagged) + bytes_of(step.files->kept) > RolloutFiles::kBytesMax)
     return wrong("the names of the files have more than 160 KiB", "name only those that are tagged or kept");

@@ -7,6 +7,7 @@
 #include "base/listed.h"
 #include "services/rollout/failures.h"
 #include "services/rollout/plan.h"
+#include "services/rollout/suspect_groups.h"
 #include "services/rollout/trial.h"
 
 namespace hearsay::services::rollout {
@@ -200,6 +201,12 @@ Wait wait_for_silent_members(const JudgedRun& judged, const StageMembers& member
 }
 
 Wait wait_for_further_members(const JudgedRun& judged) {
+  if (!judged.is_late && awaits_suspect_group(judged.facts, judged.queue))
+    return {
+        "it still has a change for some members (--tag) that was being tried when an earlier version was stopped, "
+        "and none of those is left to try it; take that change back, start such a member, or let it pass untried "
+        "with `hearsay rollout resume --all`",
+        Cause::too_few_members};
   if (judged.is_late || !awaits_new_group_member(judged.run.plan.value(), judged.facts))
     return {"further members are being added to the plan"};
   return {"the members that get one of its changes have ended before it had passed, so it waits up to " +

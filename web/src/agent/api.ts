@@ -1098,6 +1098,7 @@ export interface RolloutStep {
   process?: string;
   groups?: string[];
   files?: RolloutFiles;
+  all_groups?: string[];
 }
 export interface RolloutTask {
   id: string;

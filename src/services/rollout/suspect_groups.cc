@@ -1,0 +1,65 @@
+#include "services/rollout/suspect_groups.h"
+
+#include <algorithm>
+#include <ranges>
+
+namespace hearsay::services::rollout {
+
+SuspectGroups suspects_of_halt(const Facts& facts, const Queue& queue, const std::string& failed) {
+  const Run& run = facts.present;
+  std::set<std::string> groups = facts.member(failed).report.groups;
+  const auto add_unproven = [&](const auto& ids) {
+    for (const std::string& id : ids) {
+      if (!queue.groups.is_proven(id)) groups.insert(id);
+    }
+  };
+  // They go back now, perhaps just before they would have failed.
+  for (const auto& [name, member] : facts.members) {
+    if (member.report.tried == run.version) add_unproven(member.report.groups);
+  }
+  // The report that they have begun may still be on the way.
+  for (const std::string& name : queue.head()) add_unproven(facts.member(name).report.groups);
+  if (run.plan) {
+    add_unproven(run.plan->unhealthy_groups);
+    add_unproven(run.plan->interrupted_groups | std::views::keys);
+  }
+  std::erase_if(groups, [&](const std::string& id) { return !id.starts_with(run.version); });
+  return {groups};
+}
+
+SuspectGroups suspects_of_abort(const Facts& facts) {
+  std::set<std::string> groups;
+  for (const auto& [name, member] : facts.members) groups.insert_range(member.report.groups);
+  if (const auto& plan = facts.present.plan) {
+    groups.insert_range(plan->proven_groups);
+    groups.insert_range(plan->missed_groups | std::views::keys);
+  }
+  std::erase_if(groups, [&](const std::string& id) { return !id.starts_with(facts.present.version); });
+  return {groups};
+}
+
+std::set<std::string> suspects_among(const std::vector<std::string>& names, const Facts& facts) {
+  const std::string& version = facts.present.version;
+  std::set<std::string> carried;
+  for (const std::string& id : facts.suspect_groups) {
+    const std::size_t dot = id.find('.');
+    if (dot != std::string::npos && !id.starts_with(version)) carried.insert(version + id.substr(dot));
+  }
+  if (carried.empty()) return {};
+  std::set<std::string> ids = group_ids(version, names);
+  std::erase_if(ids, [&](const std::string& id) { return !carried.contains(id); });
+  return ids;
+}
+
+bool awaits_suspect_group(const Facts& facts, const Queue& queue) {
+  const Run& run = facts.present;
+  const auto is_awaited = [&](const std::string& id) {
+    return id.starts_with(run.version) && !queue.groups.is_proven(id);
+  };
+  const auto names_one = [&](const auto& entry) {
+    return std::ranges::any_of(entry.second.report.suspect_groups, is_awaited);
+  };
+  return !run.orders.is_at_once && std::ranges::any_of(facts.members, names_one);
+}
+
+}  // namespace hearsay::services::rollout
