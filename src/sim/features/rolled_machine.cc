@@ -67,7 +67,9 @@ RolledMachine::Readiness RolledMachine::prepare(const std::string& version, cons
       version == good && version != directory.fallback && are_alike(version, directory.fallback);
   if (is_excluded || is_late_without_change) excluded_from_ = version;
   Readiness readiness{.is_excluded = is_excluded};
-  if (versions_.contains(version) && versions_.at(version).is_in_group(place_)) readiness.groups = {"role=db"};
+  if (!versions_.contains(version) || versions_.at(version).group == 0) return readiness;
+  readiness.all_groups = {versions_.at(version).file_of_group()};
+  if (versions_.at(version).is_in_group(place_)) readiness.groups = readiness.all_groups;
   return readiness;
 }
 

@@ -222,10 +222,18 @@ void RolloutPromises::check_pace(Place place, const Rollout& rollout) {
     agents_.found(place, "replaced machines do not hold up a good version", rollout.line());
 }
 
+bool RolloutPromises::has_passed_in_group(const std::string& version) {
+  return std::ranges::any_of(histories_[version].staged.proven,
+                             [&](Place place) { return versions_.at(version).is_in_group(place); });
+}
+
 void RolloutPromises::check_success(Place place, const Rollout& rollout) {
   History& history = histories_[rollout.version];
   const RolledVersion& version = versions_.at(rollout.version);
   if (std::exchange(history.is_done, true) || history.is_first) return;
+  if (version.halted_before != nullptr && !has_passed_in_group(rollout.version))
+    agents_.found(place, "a halted change does not become good with other changes",
+                  version.value + " has worked on no member of its group");
   // The machines that have run from the beginning, and whose role and tags let them take part. Those that have
   // passed are members in any case, however often they have restarted.
   std::size_t steady = 0;
@@ -250,7 +258,9 @@ std::string RolloutPromises::disagreement(const std::vector<Place>& together, co
   const bool is_halted = rollout.state == Rollout::State::halted;
   const bool may_stay_halted = !present.is_flawless();
   const bool is_for_nobody = std::ranges::none_of(together, [&](Place place) { return present.is_for(place); });
-  if (is_for_nobody && rollout.cause == Rollout::Cause::too_few_members) return {};
+  const bool lacks_group = present.halted_before != nullptr &&
+                           std::ranges::none_of(together, [&](Place place) { return present.is_in_group(place); });
+  if ((is_for_nobody || lacks_group) && rollout.cause == Rollout::Cause::too_few_members) return {};
   if (rollout.state != Rollout::State::done && !(is_halted && may_stay_halted))
     return "the rollout of \"" + present.value + "\" is " + rollout.line();
   for (const Place place : together) {

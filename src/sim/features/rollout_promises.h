@@ -27,8 +27,12 @@ struct RolledVersion {
   // Not null: it differs from that version only in a file for the machines with a tag.
   const RolledVersion* base = nullptr;
   std::uint64_t group = 0;  // a bit for each place that gets a further file with it
+  // Not null: it has the group's file of that version, whose flaw is in that file, and which its writer saw halted
+  // by a member of the group.
+  const RolledVersion* halted_before = nullptr;
 
   bool is_in_group(Place place) const { return (group >> place % 64 & 1) != 0; }
+  const std::string& file_of_group() const { return halted_before ? halted_before->file_of_group() : value; }
   bool is_for(Place place) const { return base == nullptr || place % 3 != 2; }
   // The version whose files this machine has with it.
   const RolledVersion& files_at(Place place) const { return is_for(place) ? *this : base->files_at(place); }
@@ -100,6 +104,7 @@ class RolloutPromises {
   void check_stage(Place place, const Rollout& rollout);
   void check_halt(Place place, const Rollout& rollout);
   void check_pace(Place place, const Rollout& rollout);
+  bool has_passed_in_group(const std::string& version);
   void check_success(Place place, const Rollout& rollout);
 
   Agents& agents_;

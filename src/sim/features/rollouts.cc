@@ -39,6 +39,14 @@ void add_group(RolledVersion& version, base::Rng& rng) {
   if (rng.chance(0.5)) version.victims &= version.group;
 }
 
+// Somebody has put another file, and left the bad one as it is.
+RolledVersion with_file_of_group(const RolledVersion& halted) {
+  RolledVersion version = halted;
+  version.value = "still " + halted.value + ",";
+  version.halted_before = &halted;
+  return version;
+}
+
 class StagedVersions final : public Feature {
  public:
   using Feature::Feature;
@@ -119,6 +127,8 @@ class StagedVersions final : public Feature {
     if (agents_.plan().tagged_versions && rng.chance(0.5)) version.base = present_version(fault.place);
     if (version.base != nullptr) version.value += " for tagged";
     if (agents_.plan().grouped_versions && version.base == nullptr) add_group(version, rng);
+    if (const RolledVersion* halted = version_halted_by_its_group(fault.place); halted != nullptr)
+      version = with_file_of_group(*halted);
     version.value += " " + std::to_string(versions_.size() - 1);
     agents_.say(fault.place, "rolls out: " + version.value);
     promises_.on_written(id_of_value(version.value));
@@ -165,7 +175,11 @@ class StagedVersions final : public Feature {
         continue;
       if (auto wrong = promises_.disagreement(taking_part, machine.status); !wrong.empty())
         return name_of(place) + ": " + wrong;
-      if (machine.has_fallback() && machine.directory.present != machine.directory.fallback)
+      // The promises have just confirmed that it is rightly waiting for its group, and a block takes nothing back.
+      const bool awaits_group = machine.status.state == Rollout::State::blocked && machine.has_files() &&
+                                machine.directory.present == machine.status.version &&
+                                versions_.at(machine.status.version).halted_before != nullptr;
+      if (machine.has_fallback() && machine.directory.present != machine.directory.fallback && !awaits_group)
         return name_of(place) + " has not gone back from \"" + versions_.at(machine.directory.present).value + "\"";
     }
     return {};
@@ -214,6 +228,22 @@ class StagedVersions final : public Feature {
   const RolledVersion* present_version(Place place) const {
     const auto entry = agents_.node(place).read(ReadKv{std::string(kRolledPrefix) + "conf"});
     return entry ? &versions_.at(id_of_value(entry->value)) : nullptr;
+  }
+
+  // Null: this node shows no such halt.
+  const RolledVersion* version_halted_by_its_group(Place place) const {
+    const auto found = machines_.find(place);
+    if (found == machines_.end()) return nullptr;
+    const Rollout& status = found->second.status;
+    if (status.state != Rollout::State::halted || status.version == status.good) return nullptr;
+    const auto halted = versions_.find(status.version);
+    if (halted == versions_.end() || &halted->second != present_version(place)) return nullptr;
+    const RolledVersion& version = halted->second;
+    const auto has_halted_it = [&](const auto& entry) {
+      return version.is_in_group(entry.first) && status.reason.starts_with(name_of(entry.first) + ": ");
+    };
+    const bool is_flaw_of_group = version.flaw != Flaw::none && (version.victims & ~version.group) == 0;
+    return is_flaw_of_group && std::ranges::any_of(machines_, has_halted_it) ? &version : nullptr;
   }
 
   void write(Place place, RolledVersion version) {

@@ -145,6 +145,30 @@ ClusterPlan with_autoscaled_fleet(base::Rng rng, ClusterPlan plan) {
   return plan;
 }
 
+ClusterPlan with_ending_group(base::Rng rng, ClusterPlan plan) {
+  using What = Fault::What;
+  plan.voters = plan.services = 0;
+  plan.taped.reset();
+  plan.network.loss = plan.network.corrupt = plan.network.refuse = plan.network.reset = plan.network.stall = 0;
+  plan.grouped_versions = true;
+  plan.faults.push_back({.what = What::rollout, .at = seconds(10)});
+  const Duration scale_in = any_of(rng, seconds(20), seconds(50));
+  for (Place place = 1 + rng.bounded(2); place < plan.nodes; ++place) {
+    const What end = rng.chance(0.5) ? What::leave : What::stop;
+    plan.faults.push_back({.what = end, .at = scale_in + any_of(rng, Duration{}, seconds(8)), .place = place});
+  }
+  Duration at = scale_in;
+  for (auto writes = 1 + rng.bounded(2); writes > 0; --writes) {
+    at += any_of(rng, seconds(1), seconds(25));
+    plan.faults.push_back({.what = What::rollout, .at = at});
+  }
+  if (rng.chance(0.5))
+    plan.faults.push_back(
+        {.what = What::join_storm, .at = at + any_of(rng, Duration{}, seconds(40)), .count = 1 + rng.bounded(3)});
+  set_times(plan, end_of_faults(plan));
+  return plan;
+}
+
 ClusterPlan with_early_verdicts(ClusterPlan plan) {
   base::Rng rng = base::Rng(plan.seed).fork("pause");
   const Duration pause = seconds(2 + rng.bounded(5));

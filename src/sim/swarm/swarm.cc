@@ -356,6 +356,10 @@ ClusterPlan replaced_fleet_plan(std::uint64_t seed) {
 
 ClusterPlan rollout_swarm_plan(std::uint64_t seed) {
   if (base::Rng(seed).fork("kind of fleet").chance(0.1)) return replaced_fleet_plan(seed);
+  if (base::Rng rng = base::Rng(seed).fork("ending group"); rng.chance(0.05)) {
+    ClusterPlan plan = plan_of_agents(seed, rng);
+    return with_early_verdicts(with_ending_group(rng, std::move(plan)));
+  }
   return with_groups(with_slow_services(with_early_verdicts(with_final_shutdowns(returning_fleet_plan(seed)))));
 }
 
