@@ -317,8 +317,7 @@ def test_a_halted_file_does_not_pass_with_another_change_while_its_group_has_no_
     run(n1, f"file put {tmp_path}/conf --as web/site")
     wait_until("it is blocked", lambda: "take that change back" in rollout(n1)["reason"], 60)
     assert (rollout(n1)["state"], rollout(n1)["good"]) == ("blocked", good)
-    run(n1, "file rollback web/conf")
-    run(n1, "rollout status web --wait --timeout 60s")
+    run(n1, "file rollback web/conf --wait applied --timeout 60s")
     assert (n1.home / "web/site").read_text() == "bad"
 
 

@@ -10,9 +10,11 @@
 #include "cli/client/waiting.h"
 #include "cli/file/client.h"
 #include "cli/file/receivers.h"
+#include "cli/kv/copy.h"
 #include "cli/rollout/follow.h"
 #include "experiments/report/numbers.h"
 #include "hearsay/files.h"
+#include "hearsay/rollouts.h"
 #include "runtime/net/signature.h"
 #include "runtime/transfer/local_file.h"
 #include "services/files/record.h"
@@ -206,15 +208,28 @@ Result<std::optional<RolloutWait>> rollout_wait_for(const ApiClient& client, con
       .map([](const RolloutWait& wait) { return std::optional(wait); });
 }
 
-RolloutWait for_file(RolloutWait wait, const ApiClient& client, const api::FileInfo& file) {
+bool is_in_last_good_version(const ApiClient& client, const RolloutWait& wait, const api::FileInfo& file) {
+  const std::string key = std::string(kFileKeyPrefix) + file.name;
+  return std::ranges::all_of(wait.prefixes, [&](const std::string& prefix) {
+    const auto good = client.call(api::kGetRolloutValues, {prefix, std::string(kLastGoodVersion)});
+    const std::string name = key.substr(prefix.size());
+    if (!good || !good->values.contains(name)) return false;
+    const auto record = services::files::decode_record(value_of(good->values.at(name)));
+    return record && services::files::to_hex(record->sha256) == file.sha256 && record->where == file.where;
+  });
+}
+
+// `is_last_good`: it goes back to the last good file, even if other changes still make this a new version.
+RolloutWait for_file(RolloutWait wait, const ApiClient& client, const api::FileInfo& file,
+                     bool is_last_good = false) {
   wait.is_still_written = [&client, file](const std::string& /*prefix*/) -> Result<bool> {
     const auto status = client.call(api::kGetFile, {file.name});
     if (!status && status.error().code != Errc::not_found) return Failure(status.error());
     return status && status->file.sha256 == file.sha256 && status->file.where == file.where;
   };
   if (file.where.empty()) return wait;
-  wait.check_delivery = [&client, file](const Receivers& receivers) {
-    return delivery_of_put(file, receivers, ask_for_tags(client));
+  wait.check_delivery = [&client, file, is_last_good](const Receivers& receivers) {
+    return delivery_of_put(file, {receivers.members, receivers.is_return || is_last_good}, ask_for_tags(client));
   };
   return wait;
 }
@@ -275,7 +290,9 @@ int run_file_rollback(const ApiClient& client, const FilePutOptions& options, Te
   if (!file) return report(terminal, command, file.error());
   if (*rollout && !options.json)
     terminal.out(printable(name + " goes back to " + file->sha256.substr(0, 12)) + "\n");
-  if (*rollout) return for_file(**rollout, client, *file).follow(client, command, options.json, terminal);
+  if (*rollout)
+    return for_file(**rollout, client, *file, is_in_last_good_version(client, **rollout, *file))
+        .follow(client, command, options.json, terminal);
   return await_announced(client, command, name, options, *timeout, terminal);
 }
 
