@@ -1,8 +1,10 @@
 """`file sync --stages` on real agents."""
 import hashlib
+import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 
-from support.cluster import wait_until
+from support.cluster import HEARSAY, wait_until
 from support.fleet import has, rollout, run, seen
 
 
@@ -325,3 +327,21 @@ def test_a_halted_file_can_be_taken_back_while_its_group_has_no_member(fleet, tm
     n1 = halt_file_and_end_its_group(fleet, tmp_path)
     assert "no member that is up matches --tag" in run(n1, f"file put {tmp_path}/conf --as web/conf --tag role=db")
     assert "no member whose sync is running gets web/conf" in run(n1, "file rollback web/conf --wait applied --timeout 60s")
+
+
+def test_the_wait_continues_if_a_write_of_another_file_arrives_just_after_its_own(fleet, tmp_path):
+    n1 = fleet.add()
+    sync_files(fleet, tmp_path, {"conf": ""})
+    (tmp_path / "held").touch()
+    (tmp_path / "conf").write_text("2")
+    with subprocess.Popen([HEARSAY, "file", "put", tmp_path / "conf", "--as", "web/conf", "--wait", "applied"], env=n1.environment(),
+                          stdout=subprocess.PIPE) as waiting:
+        try:
+            waiting.stdout.readline()  # it has seen its own version
+            seen_at = time.monotonic()
+            run(n1, f"file put {tmp_path}/conf --as web/other")
+            was_soon = time.monotonic() - seen_at < 1.5
+        finally:
+            (tmp_path / "held").unlink()
+        waiting.communicate(timeout=60)
+    assert waiting.returncode == 0 or not was_soon

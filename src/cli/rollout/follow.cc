@@ -25,6 +25,8 @@ constexpr std::chrono::seconds kGoingBackMax{30};
 constexpr std::chrono::seconds kAgentAwayMax{60};
 // For this long, a failure without stages may be that of the version before.
 constexpr std::chrono::seconds kOldFailuresMax{3};
+// For this long, a write that was made just before on another agent may still arrive.
+constexpr std::chrono::seconds kEarlierWritesMax{3};
 constexpr int kFollowPauseMs = 250;
 
 Result<api::Rollout> ask_rollout_status(const ApiClient& client, const std::string& prefix) {
@@ -149,11 +151,19 @@ class FollowedRollout {
       print_(warning);
   }
 
+  // It changes the version, but has not replaced this write. A version that was stopped is never left in this way.
+  bool may_have_got_earlier_write() const {
+    const auto past = std::ranges::find(last_.history, version_.value_or(""), &api::PastRollout::version);
+    const bool has_result = past != last_.history.end() && past->state != name_of(Rollout::State::replaced);
+    return last_.now.version != version_ && wait_.is_still_written && !has_result &&
+           Clock::now() - began_ < kEarlierWritesMax;
+  }
+
   Result<void> read_state(const ApiClient& client) {
     const auto status = ask_rollout_status(client, prefix_);
     if (!status) return Failure(status.error());
     last_ = *status;
-    if (version_ || lacks_keys()) return {};
+    if (lacks_keys() || (version_ && !may_have_got_earlier_write())) return {};
     // If the write is still in force after this version was read, it is a part of this version.
     const Result<bool> is_own = wait_.is_still_written ? wait_.is_still_written(prefix_) : true;
     if (!is_own) return Failure(is_own.error());
