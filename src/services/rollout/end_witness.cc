@@ -38,6 +38,8 @@ void EndWitness::on_report(const Context& context, MemberId id, const Participan
   has_ended_in_order_ = has_vouched_for_end_ = false;
   const bool has_moved_on =
       member.is_known() && (report.started > member.report.started || report.turns > member.report.turns);
+  // Unlike the table, another node has said which run has ended. This one must not pass that on as the next one's.
+  if (farewell_ && farewell_->told_run != 0 && report.started > farewell_->told_run) farewell_.reset();
   if (farewell_ && has_moved_on && context.now.steady - farewell_->heard_at > kLastReportDelay) {
     outlived_incarnation_ = farewell_->incarnation;
     farewell_.reset();
@@ -100,6 +102,7 @@ bool EndWitness::on_told(const Context& context, MemberId id, const Participant&
   if (!has_taken_effect(context, id, end)) return false;
   note_farewell(context.now.steady, member, id.valid() ? context.members.row(id).incarnation : last_incarnation_,
                 true);
+  farewell_.value().told_run = end.run;
   return true;
 }
 

@@ -53,6 +53,7 @@ class EndWitness {
     std::uint32_t incarnation = 0;
     bool is_announced = false;
     Time heard_at{};
+    std::uint64_t told_run = 0;  // not 0: only another node has told of it, and has named this run
   };
   // The member has reported from a new run while the table had it as down in this incarnation.
   struct UnlistedRun {

@@ -187,6 +187,7 @@ TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
       {1302876, "a halt named a later stage, because members without a report were taken to have passed"},
       {650182, "members that had left restarted as a cluster of their own, and the operator did not join them"},
       {1482264, "a halted file would have passed with another change, because its group had ended"},
+      {1492811, "a newcomer passed the end of a member's earlier run on as that of its present one"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
 }
