@@ -239,8 +239,16 @@ class Revision {
         queue_.counted, [this](const std::string& name) { return !plan_.added.contains(name); }));
     const std::size_t witnesses = count_witnesses();
     const bool has_majority = witnesses >= 2 * std::max<std::size_t>(missing, 1) && 2 * witnesses > original;
-    return has_majority && queue_.begun == 0 && member.report.format >= kReportFormat &&
+    return has_majority && !has_anybody_begun() && member.report.format >= kReportFormat &&
            member.absent_for >= kAbsentWait;
+  }
+
+  // A witness may have a later report of a silent member than this node, and need longer to notice the silence.
+  bool has_anybody_begun() const {
+    const auto says_so = [this](const auto& entry) {
+      return entry.second.is_up() && entry.second.report.begun_trial == trial_;
+    };
+    return queue_.begun > 0 || std::ranges::any_of(facts_.members, says_so);
   }
 
   // A crash may be noticed only after the member's stage has begun. But it applies nothing until one that has

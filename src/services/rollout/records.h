@@ -103,6 +103,7 @@ struct Report {
   std::string failure{};                // what that one has reported, until the halt is recorded
   std::string lost_in{};                // the trial of both, unless that is `trial`
   std::vector<std::string> confirms{};  // Verdict::stage_id and announcements
+  std::string begun_trial{};            // the present one, while it sees a member that has begun
 
   bool is_resumed() const { return resumed_from != 0; }
   std::uint64_t first_start() const { return is_resumed() ? resumed_from : started; }
@@ -159,6 +160,7 @@ struct Report {
     field("failure", failure);
     field("lost_in", lost_in);
     field("confirms", confirms);
+    field("begun_trial", begun_trial);
   }
 };
 

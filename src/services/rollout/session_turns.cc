@@ -201,6 +201,7 @@ void Session::pass_on_failure(const Input& in) {
 void Session::bear_witness(const Input& in) {
   pass_on_failure(in);
   const Verdict& present = in.verdicts.present;
+  report_.begun_trial = present.queue.begun > 0 ? in.facts.present.trial() : "";
   report_.confirms.clear();
   if (present.witness == self_) report_.confirms = present.announcements;
   for (const Verdict* verdict : {&in.verdicts.present, &in.verdicts.late}) {

@@ -188,6 +188,7 @@ TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
       {650182, "members that had left restarted as a cluster of their own, and the operator did not join them"},
       {1482264, "a halted file would have passed with another change, because its group had ended"},
       {1492811, "a newcomer passed the end of a member's earlier run on as that of its present one"},
+      {1504149, "a dead first member lost its place before the only witness of its turn had noticed its silence"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
 }
