@@ -1,5 +1,6 @@
 #include "services/rollout/doubts.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "hearsay/state.h"
@@ -24,10 +25,14 @@ void add_unrecorded_failure(Report& doubts, const Facts& facts, const Verdicts& 
 void Doubts::read(const component::Context& context, Facts& facts) {
   facts.bystander_doubts.clear();
   facts.unconfirmed_failure.clear();
+  // Whoever has told of it may restart and forget it. A member with a sync keeps it in its report in the same way.
+  const std::string& self = context.config.name;
+  if (!failure_.failure.empty() && permission_of(context, self, facts.prefix) == Permission::allowed)
+    facts.bystander_doubts[self] = failure_;
   if (!std::exchange(may_exist_, false)) return;
   const ReadStates question{{doubts_key(facts.prefix)}};
   for (const NodeState& state : answer_in<ReadStates>(services_->read(question, context.now.steady))) {
-    if (state.items.empty() || state.member == context.config.name) continue;
+    if (state.items.empty() || state.member == self) continue;
     may_exist_ = true;
     Report doubts = decode<Report>(state.items.front().value);
     // Otherwise any member could block or halt a rollout.
@@ -44,8 +49,12 @@ void Doubts::publish(component::Context& context, const Facts& facts, const Verd
   Report doubts{.awaits_former = facts.awaits_former, .unheard = facts.own_unheard};
   std::erase_if(doubts.unheard, [&](const std::string& name) { return !facts.unheard_peers.contains(name); });
   // Usually the halt is recorded at once, and then a rumor from every agent would be wasted.
-  if (due_for >= kRecordsWait) add_unrecorded_failure(doubts, facts, verdicts);
+  const auto names_failure = [](const auto& entry) { return !entry.second.failure.empty(); };
+  if (due_for >= kRecordsWait || std::ranges::any_of(facts.bystander_doubts, names_failure))
+    add_unrecorded_failure(doubts, facts, verdicts);
   const bool has_sync = facts.member(context.config.name).is_reporting;
+  failure_ =
+      has_sync ? Report{} : Report{.lost = doubts.lost, .failure = doubts.failure, .lost_in = doubts.lost_in};
   const bool has_doubts = !has_sync && !facts.present.version.empty() && doubts != Report{};
   const std::string text = has_doubts ? encode(doubts) : "";
   if (text == published_) return;

@@ -27,6 +27,7 @@ class Doubts {
  private:
   ServiceRegistry* services_;
   std::string published_;
+  Report failure_;         // the part of that which tells of a failure
   bool may_exist_ = true;  // false saves a look at all members
 };
 
