@@ -264,6 +264,9 @@ class Judge {
     std::ranges::stable_partition(order, holds_turn);
     const std::set<std::string> with_turn = queue_.groups.admitted(facts_, std::span(order).first(queue_.open()));
     const bool is_needed_by_all = needs_witness();
+    if (is_needed_by_all)
+      verdict_.witnessed.assign_range(std::span(queue_.order).subspan(queue_.passed, queue_.begun - queue_.passed));
+    std::ranges::sort(verdict_.witnessed);  // so that a change of phase is no news
     for (const std::string& name : order) {
       const Participant& member = facts_.member(name);
       if (member.phase_in(trial_) != Phase::announced) continue;

@@ -33,6 +33,7 @@ struct Verdict {
   // a member that seems to be away could begin unheard, and lose its turn to another one.
   std::string witness{};
   std::vector<std::string> announcements{};  // for the witness to confirm
+  std::vector<std::string> witnessed{};      // see Report::witnessed
   std::set<std::string> unheard{};           // they must wait for that
 
   // The record that the store lacks.

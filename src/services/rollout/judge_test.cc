@@ -236,6 +236,26 @@ TEST_F(RolloutJudge, a_member_that_may_have_applied_it_is_waited_for) {
   EXPECT_TRUE(revise_plan(facts).absent.contains("c")) << "it was down before its turn";
 }
 
+TEST_F(RolloutJudge, a_silent_first_member_keeps_its_turn_while_another_one_has_seen_it_begin) {
+  for (auto& [name, member] : facts.members) member.reporting_for = 1h;
+  set("a", Presence::down, 30s);
+  EXPECT_TRUE(revise_plan(facts).absent.contains("a"));
+  facts.members.at("f").report.begun_trial = facts.present.trial();
+  EXPECT_FALSE(revise_plan(facts).absent.contains("a"));
+}
+
+TEST_F(RolloutJudge, a_silent_member_of_a_later_stage_keeps_its_turn_while_the_witness_has_seen_it_begin) {
+  set("a", Phase::passed, 50s);
+  set("c", Phase::applying);
+  const std::vector<std::string> witnessed = verdict().witnessed;
+  set("c", Phase::waiting);  // this node has missed that report
+  set("c", Presence::down, 45s);
+  EXPECT_TRUE(revise_plan(facts).absent.contains("c"));
+  facts.members.at("a").report.begun_trial = facts.present.trial();
+  facts.members.at("a").report.witnessed = witnessed;
+  EXPECT_FALSE(revise_plan(facts).absent.contains("c"));
+}
+
 TEST_F(RolloutJudge, it_needs_half_of_those_that_have_not_ended_in_order) {
   set("a", Phase::passed);
   set("def", Presence::down);

@@ -43,6 +43,23 @@ bool has_ended_in_order(const Participant& member) {
          (member.presence == Presence::departed && (!member.is_barred || member.has_said_farewell));
 }
 
+// Another member may have a later report of a silent one than this node, and need longer to notice the silence.
+struct SeenTurns {
+  bool is_any_begun = false;
+  std::set<std::string> names;  // after the first stage
+};
+
+SeenTurns turns_seen_by_others(const Facts& facts) {
+  const std::string trial = facts.present.trial();
+  SeenTurns seen;
+  for (const auto& [name, member] : facts.members) {
+    if (!member.is_up() || member.report.begun_trial != trial) continue;
+    seen.is_any_begun = true;
+    seen.names.insert_range(member.report.witnessed);
+  }
+  return seen;
+}
+
 class Revision {
  public:
   Revision(const Facts& facts, const Queue& queue) : facts_(facts), queue_(queue) {}
@@ -195,7 +212,8 @@ class Revision {
       return true;
     }
     const bool is_absent =
-        member.presence == Presence::stopped || (member.is_silent() && cannot_have_begun(member, place));
+        member.presence == Presence::stopped ||
+        (member.is_silent() && !seen_by_others_.names.contains(name) && cannot_have_begun(member, place));
     if (is_absent) plan_.absent.insert(name);
     if (is_absent && was_interrupted) note_interruption(name);
     return is_absent;
@@ -239,16 +257,8 @@ class Revision {
         queue_.counted, [this](const std::string& name) { return !plan_.added.contains(name); }));
     const std::size_t witnesses = count_witnesses();
     const bool has_majority = witnesses >= 2 * std::max<std::size_t>(missing, 1) && 2 * witnesses > original;
-    return has_majority && !has_anybody_begun() && member.report.format >= kReportFormat &&
-           member.absent_for >= kAbsentWait;
-  }
-
-  // A witness may have a later report of a silent member than this node, and need longer to notice the silence.
-  bool has_anybody_begun() const {
-    const auto says_so = [this](const auto& entry) {
-      return entry.second.is_up() && entry.second.report.begun_trial == trial_;
-    };
-    return queue_.begun > 0 || std::ranges::any_of(facts_.members, says_so);
+    return has_majority && queue_.begun == 0 && !seen_by_others_.is_any_begun &&
+           member.report.format >= kReportFormat && member.absent_for >= kAbsentWait;
   }
 
   // A crash may be noticed only after the member's stage has begun. But it applies nothing until one that has
@@ -362,6 +372,7 @@ class Revision {
           queue_.order, [this](const std::string& name) { return queue_.passed_earlier.contains(name); }));
   Plan plan_ = facts_.present.plan.value();
   const bool would_witness_know_ = would_witness_know();
+  const SeenTurns seen_by_others_ = turns_seen_by_others(facts_);
 };
 
 }  // namespace

@@ -93,17 +93,18 @@ struct Report {
   std::string halted_failure{};
 
   // What it has seen of the others.
-  bool is_isolated = false;             // see Facts::knows_fleet
-  bool misses_members = false;          // by its own count, it misses most members
-  std::vector<std::string> missed{};    // the first of those, while it is isolated
-  bool lacks_list = false;              // see Facts::lacks_list
-  bool awaits_former = false;           // see Facts::awaits_former
-  std::vector<std::string> unheard{};   // ... and Facts::own_unheard
-  std::string lost{};                   // a member that went down during a trial, or has failed
-  std::string failure{};                // what that one has reported, until the halt is recorded
-  std::string lost_in{};                // the trial of both, unless that is `trial`
-  std::vector<std::string> confirms{};  // Verdict::stage_id and announcements
-  std::string begun_trial{};            // the present one, while it sees a member that has begun
+  bool is_isolated = false;              // see Facts::knows_fleet
+  bool misses_members = false;           // by its own count, it misses most members
+  std::vector<std::string> missed{};     // the first of those, while it is isolated
+  bool lacks_list = false;               // see Facts::lacks_list
+  bool awaits_former = false;            // see Facts::awaits_former
+  std::vector<std::string> unheard{};    // ... and Facts::own_unheard
+  std::string lost{};                    // a member that went down during a trial, or has failed
+  std::string failure{};                 // what that one has reported, until the halt is recorded
+  std::string lost_in{};                 // the trial of both, unless that is `trial`
+  std::vector<std::string> confirms{};   // Verdict::stage_id and announcements
+  std::string begun_trial{};             // the present one, while it sees a member that has begun
+  std::vector<std::string> witnessed{};  // as the witness of that trial: those that have begun, and not passed yet
 
   bool is_resumed() const { return resumed_from != 0; }
   std::uint64_t first_start() const { return is_resumed() ? resumed_from : started; }
@@ -161,6 +162,7 @@ struct Report {
     field("lost_in", lost_in);
     field("confirms", confirms);
     field("begun_trial", begun_trial);
+    field("witnessed", witnessed);
   }
 };
 

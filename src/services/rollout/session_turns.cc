@@ -203,7 +203,11 @@ void Session::bear_witness(const Input& in) {
   const Verdict& present = in.verdicts.present;
   report_.begun_trial = present.queue.begun > 0 ? in.facts.present.trial() : "";
   report_.confirms.clear();
-  if (present.witness == self_) report_.confirms = present.announcements;
+  report_.witnessed.clear();
+  if (present.witness == self_) {
+    report_.confirms = present.announcements;
+    report_.witnessed = present.witnessed;
+  }
   for (const Verdict* verdict : {&in.verdicts.present, &in.verdicts.late}) {
     if (!verdict->stage_id.empty()) report_.confirms.push_back(verdict->stage_id);
   }
