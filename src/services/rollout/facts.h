@@ -80,7 +80,7 @@ struct Participant {
   // A node that has started since a member went down never gets that member's report.
   bool is_known() const { return !report.prefix.empty(); }
   bool has_departed() const { return presence == Presence::departed || (!is_known() && end); }
-  std::uint32_t stage_in(const std::string& trial) const { return report.trial == trial ? report.stage : 0; }
+  std::uint32_t stage_in(const std::string& trial) const { return report.stage_in(trial); }
   Phase phase_in(const std::string& trial) const { return report.trial == trial ? report.phase : Phase::waiting; }
 };
 

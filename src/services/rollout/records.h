@@ -87,10 +87,12 @@ struct Report {
   // A trial that has failed here, and that its agent did not know after a restart. The store may only be behind.
   std::string unknown_trial{};
   std::string unknown_failure{};
+  std::uint32_t unknown_stage = 0;
   // A trial that has failed here, while `trial` is that of the other version, the present or the last good one.
   // Others may get this report, and never the record of the halt.
   std::string halted_trial{};
   std::string halted_failure{};
+  std::uint32_t halted_stage = 0;
 
   // What it has seen of the others.
   bool is_isolated = false;              // see Facts::knows_fleet
@@ -109,6 +111,12 @@ struct Report {
   bool is_resumed() const { return resumed_from != 0; }
   std::uint64_t first_start() const { return is_resumed() ? resumed_from : started; }
   const std::string& witnessed_trial() const { return lost_in.empty() ? trial : lost_in; }
+  // In which it has last got a turn in this trial, even if it has failed there and follows another one now. 0:
+  // none.
+  std::uint32_t stage_in(const std::string& that) const {
+    if (that == trial && stage != 0) return stage;
+    return that == halted_trial ? halted_stage : that == unknown_trial ? unknown_stage : 0;
+  }
   // It has other files than those of its trial.
   bool can_go_back() const { return !is_new || fallback == kLocalVersion; }
   bool operator==(const Report&) const = default;
@@ -149,8 +157,10 @@ struct Report {
     field("edited", is_edited);
     field("unknown_trial", unknown_trial);
     field("unknown_failure", unknown_failure);
+    field("unknown_stage", unknown_stage);
     field("halted_trial", halted_trial);
     field("halted_failure", halted_failure);
+    field("halted_stage", halted_stage);
     field("isolated", is_isolated);
     field("lacks_list", lacks_list);
     field("misses_members", misses_members);

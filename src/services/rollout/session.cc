@@ -27,8 +27,9 @@ bool is_late_turn_without_change(const Report& report, const StepRollout& step,
 
 // It matters for as long as its halt does: until an operator resumes the version, or another one replaces it.
 void forget_outdated_failure(Report& report, const Facts& facts) {
-  if (report.halted_trial != facts.present.trial() && report.halted_trial != facts.good.trial())
-    report.halted_trial = report.halted_failure = "";
+  if (report.halted_trial == facts.present.trial() || report.halted_trial == facts.good.trial()) return;
+  report.halted_trial = report.halted_failure = "";
+  report.halted_stage = 0;
 }
 
 // The operator may have to skip them on another agent, which has the permission but has never seen them.

@@ -16,10 +16,13 @@ void Session::keep_unknown_failure(const Facts& facts) {
   if (!std::exchange(has_read_store_, true) && report_.phase == Phase::failed && !is_known) {
     report_.unknown_trial = report_.trial;
     report_.unknown_failure = report_.note;
+    report_.unknown_stage = report_.stage;
   }
   const bool is_recorded = report_.unknown_trial == facts.shown().trial() && facts.shown().halt;
   const bool is_outdated = report_.phase == Phase::passed && !report_.is_late;
-  if (is_recorded || is_outdated) report_.unknown_trial = report_.unknown_failure = "";
+  if (!is_recorded && !is_outdated) return;
+  report_.unknown_trial = report_.unknown_failure = "";
+  report_.unknown_stage = 0;
 }
 
 void Session::update_fallback(const Input& in) {
@@ -118,6 +121,7 @@ void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
     if (report_.phase == Phase::failed) {
       report_.halted_trial = report_.trial;
       report_.halted_failure = report_.note;
+      report_.halted_stage = report_.stage;
     }
     move(in, Event::new_trial);
     report_.trial = run.trial();

@@ -190,6 +190,8 @@ TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
       {1492811, "a newcomer passed the end of a member's earlier run on as that of its present one"},
       {1504149, "a dead first member lost its place before the only witness of its turn had noticed its silence"},
       {1510099, "an agent without a sync forgot an unrecorded failure when the one that had told it restarted"},
+      {1535514,
+       "a member forgot the stage of its failure when it followed the late turns, so another node guessed it"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
 }
