@@ -9,10 +9,24 @@
 #include "wire/state.h"
 
 namespace hearsay::services::rollout {
+namespace {
+
+// A zone whose members have all shut down counts as cut off, also for some seconds after a machine has come there.
+bool has_come_to_deserted_zone(const table::MemberTable& members, MemberId id) {
+  const table::Row& row = members.row(id);
+  if (row.verdict != table::Verdict::alive || !members.is_unreachable(id)) return false;
+  const std::optional<Time>& cut_off_since = members.zones().of(id)->cut_off_since;
+  // The first table says nothing about when its members came.
+  const bool has_appeared = row.status_since != members.arrival().joined_at;
+  return cut_off_since && std::max(has_appeared ? row.status_since : Time{}, row.last_contact) > *cut_off_since;
+}
+
+}  // namespace
 
 bool can_bear_witness(const Context& context, const Facts& facts, MemberId id) {
   const table::MemberTable& members = context.members;
-  if (members.is_self(id) || !is_seen(members, id) || members.has_said_farewell(id)) return false;
+  if (members.is_self(id) || members.has_said_farewell(id)) return false;
+  if (!is_seen(members, id) && !has_come_to_deserted_zone(members, id)) return false;
   const std::string name(members.name(id));
   const Participant& member = facts.member(name);
   const bool is_of_old_release = member.is_known() && member.report.format < kReportFormat;

@@ -192,6 +192,8 @@ TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
       {1510099, "an agent without a sync forgot an unrecorded failure when the one that had told it restarted"},
       {1535514,
        "a member forgot the stage of its failure when it followed the late turns, so another node guessed it"},
+      {1524671, "the last old members did not hand over to new machines, whose zone still counted as cut off"},
+      {1526021, "the same for the only witness of five shutdowns"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
 }
