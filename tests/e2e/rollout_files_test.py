@@ -332,16 +332,23 @@ def test_a_halted_file_can_be_taken_back_while_its_group_has_no_member(fleet, tm
 def test_the_wait_continues_if_a_write_of_another_file_arrives_just_after_its_own(fleet, tmp_path):
     n1 = fleet.add()
     sync_files(fleet, tmp_path, {"conf": ""})
-    (tmp_path / "held").touch()
-    (tmp_path / "conf").write_text("2")
-    with subprocess.Popen([HEARSAY, "file", "put", tmp_path / "conf", "--as", "web/conf", "--wait", "applied"], env=n1.environment(),
-                          stdout=subprocess.PIPE) as waiting:
-        try:
-            waiting.stdout.readline()  # it has seen its own version
-            seen_at = time.monotonic()
-            run(n1, f"file put {tmp_path}/conf --as web/other")
-            was_soon = time.monotonic() - seen_at < 1.5
-        finally:
-            (tmp_path / "held").unlink()
-        waiting.communicate(timeout=60)
-    assert waiting.returncode == 0 or not was_soon
+
+    def put_two_files(text):
+        """Returns the exit status of the first put, and the seconds between the two."""
+        (tmp_path / "held").touch()
+        (tmp_path / "conf").write_text(text)
+        words = ["file", "put", tmp_path / "conf", "--as", "web/conf", "--wait", "applied"]
+        with subprocess.Popen([HEARSAY, *words], env=n1.environment(), stdout=subprocess.PIPE) as waiting:
+            try:
+                waiting.stdout.readline()  # it has seen its own version
+                seen_at = time.monotonic()
+                run(n1, f"file put {tmp_path}/conf --as web/other")
+                pause = time.monotonic() - seen_at
+            finally:
+                (tmp_path / "held").unlink()
+            waiting.communicate(timeout=60)
+        return waiting.returncode, pause
+
+    # On a busy machine, the second write may come so late that it is rightly taken for a replacement.
+    tries = (put_two_files(str(number)) for number in range(2, 12))
+    assert next(status for status, pause in tries if pause < 1.5) == 0
