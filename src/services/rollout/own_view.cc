@@ -352,7 +352,7 @@ bool OwnView::has_new_orders(const Facts& facts) {
 
 void OwnView::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
   facts.missed.clear();
-  facts.missed_by_others.clear();
+  facts.missed_by_others = missed_by_other_members(context, facts);
   facts.misses_members = facts.may_have_outdated_plan = false;
   if (knows_fleet_) return;
   facts.missed = missed_members(context, facts, kAbsenceCounted);
@@ -370,7 +370,6 @@ void OwnView::judge_knowledge_of_fleet(const Context& context, Facts& facts) {
   }
   facts.knows_fleet = knows_fleet_ = has_found_fleet(context, facts);
   facts.lacks_list = !knows_fleet_ && component::has_restarted(context) && !facts.has_saved_list;
-  if (!knows_fleet_) facts.missed_by_others = missed_by_other_members(context, facts);
 }
 
 void OwnView::refresh(const Context& context, Facts& facts) {

@@ -97,7 +97,7 @@ struct Report {
   // What it has seen of the others.
   bool is_isolated = false;              // see Facts::knows_fleet
   bool misses_members = false;           // by its own count, it misses most members
-  std::vector<std::string> missed{};     // the first of those, while it is isolated
+  std::vector<std::string> missed{};     // the first of those, while it is isolated or lacks its share
   bool lacks_list = false;               // see Facts::lacks_list
   bool awaits_former = false;            // see Facts::awaits_former
   std::vector<std::string> unheard{};    // ... and Facts::own_unheard

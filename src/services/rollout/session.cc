@@ -33,11 +33,12 @@ void forget_outdated_failure(Report& report, const Facts& facts) {
 }
 
 // The operator may have to skip them on another agent, which has the permission but has never seen them.
-std::vector<std::string> missed_participants_to_report(const Facts& facts) {
+std::vector<std::string> missed_participants_to_report(const Facts& facts, const Verdict& present) {
   std::vector<std::string> names;
-  if (!facts.misses_members) return names;
-  for (const std::string& name : facts.missed) {
-    if (facts.former.contains(name) && names.size() < kMissingReportedMax) names.push_back(name);
+  if (!facts.misses_members && !present.lacks_share) return names;
+  for (const std::string& name : facts.misses_members ? facts.missed : present.queue.counted) {
+    const bool is_missed = facts.former.contains(name) && (facts.misses_members || !facts.member(name).may_be_up());
+    if (is_missed && names.size() < kMissingReportedMax) names.push_back(name);
   }
   return names;
 }
@@ -156,7 +157,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   report_.is_isolated = !facts.knows_fleet;
   report_.lacks_list = facts.lacks_list;
   report_.misses_members = report_.is_isolated ? facts.misses_members : misses_most_participants(facts, verdicts);
-  report_.missed = missed_participants_to_report(facts);
+  report_.missed = missed_participants_to_report(facts, verdicts.present);
   report_.awaits_former = facts.awaits_former;
   report_.unheard = facts.own_unheard;
   if (has_crashed_after_passing_) {

@@ -192,6 +192,11 @@ Wait wait_for_silent_members(const JudgedRun& judged, const StageMembers& member
   const bool may_have_paused =
       !is_any_away && has_shutdown_in_trial_within(judged, kCalmBeforeLastTry + kSilenceMax);
   if (!is_overdue || may_have_paused) return {reason};
+  if (const auto& missed = judged.facts.missed_by_others; !is_any_away && !missed.empty())
+    return {reason + ", and members that have restarted are waiting for these: " +
+                base::listed(std::vector<std::string>(std::from_range, missed)) +
+                "; use `hearsay rollout skip` only for those that are gone",
+            Cause::too_few_members};
   // Those that knew may all be gone, and a skip would then end a halt that the operator has never seen.
   std::vector<std::string> unheard = members.away;
   std::erase_if(unheard, [&](const std::string& name) { return judged.facts.member(name).is_known(); });
