@@ -65,11 +65,19 @@ RolledMachine::Readiness RolledMachine::prepare(const std::string& version, cons
   const bool is_excluded = version != good && are_alike(version, good);
   const bool is_late_without_change =
       version == good && version != directory.fallback && are_alike(version, directory.fallback);
-  if (is_excluded || is_late_without_change) excluded_from_ = version;
+  if (is_excluded || is_late_without_change) {
+    excluded_from_ = version;
+  } else if (excluded_from_ == version && version != good) {
+    excluded_from_.clear();  // it had not heard of the last good version yet, and now gets a real turn
+  }
   Readiness readiness{.is_excluded = is_excluded};
-  if (!versions_.contains(version) || versions_.at(version).group == 0) return readiness;
-  readiness.all_groups = {versions_.at(version).file_of_group()};
-  if (versions_.at(version).is_in_group(place_)) readiness.groups = readiness.all_groups;
+  if (!versions_.contains(version)) return readiness;
+  const RolledVersion& rolled = versions_.at(version);
+  if (rolled.group == 0 && rolled.base == nullptr) return readiness;
+  // A file for the tagged machines has a group, too. Others may take part if the writer lacked a change for them.
+  readiness.all_groups = {rolled.file_of_group()};
+  if (rolled.base != nullptr ? rolled.is_for(place_) : rolled.is_in_group(place_))
+    readiness.groups = readiness.all_groups;
   return readiness;
 }
 
