@@ -43,6 +43,9 @@ inline constexpr std::size_t kRolloutKeysMax = 20'000;
 inline constexpr std::size_t kRolloutBytesMax = std::size_t{16} << 20;
 // For one version (StepRollout::groups). That is more than the changes of all files of a cluster can make.
 inline constexpr std::size_t kRolloutGroupsMax = 1024;
+// For each name in StepRollout::all_groups, and for all of them together.
+inline constexpr std::size_t kRolloutGroupNameBytesMax = 512;
+inline constexpr std::size_t kRolloutGroupNamesBytesMax = std::size_t{40} << 10;
 
 // What a member's version does not tell about its directory, if tags decide who gets which file. These are names of
 // files in the cluster.
@@ -133,6 +136,10 @@ struct RolloutTask {
   // Only with StepRollout::keeps_fallback: go back to your own copy of `version`, which the cluster has no more.
   bool is_own_copy = false;
   std::string fallback{};  // whenever this is the version that you have, make it your own copy
+  // The groups whose changes are in `good`, but have passed on no member yet. Name each in StepRollout::all_groups
+  // for as long as its change is in the prepared version, and in `groups` if this member is in it. A member of such
+  // a group that has no version yet waits for a turn. Its `fallback` is then "empty", which stands for no files.
+  std::vector<std::string> untried_groups{};
 };
 
 // Takes part, and says how this member is. Errors: invalid_argument, too_large, wrong_state (another holder takes
@@ -193,6 +200,16 @@ struct ReadRolloutVersion {
   using Answer = std::optional<std::map<std::string, std::string>>;
   std::string prefix;
   std::string version;
+};
+
+// What a boot script must know before it takes the last good version without a turn.
+struct ReadUntriedGroups {
+  static constexpr bool kIsQuestion = true;
+  struct Answer {
+    std::vector<std::string> groups;  // see RolloutTask::untried_groups
+    std::string stages;               // in which that version has passed; empty: not known
+  };
+  std::string prefix;
 };
 
 // An operator's order for the present version. Errors: not_found, wrong_state, and those of WriteKv.

@@ -80,8 +80,8 @@ constexpr Entry kAll[] = {
           JoinByInvitation, Certify, Revoke, ChangeOwner, WatchIdentityChange, ReadIdentities, ReadIdentityRecords,
           UseInvitation, ListOwnIdentityChanges, ReadIdentityFile, IdentitySaved, identity::UnknownDigest,
           identity::StartIdentities>("identity", {HearsayType::identity_news, HearsayType::identity_coming_role}),
-    entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion, ReadRolloutParticipants,
-          ResumeRolloutParticipants, HandOverRollouts, rollout::NoteRefusedStep>(
+    entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion, ReadUntriedGroups,
+          ReadRolloutParticipants, ResumeRolloutParticipants, HandOverRollouts, rollout::NoteRefusedStep>(
         "rollouts", {HearsayType::rollout_departures, HearsayType::rollout_hand_over}),
     entry<Readiness, AwaitReady, ReadCopyState, HasFirstCopy>("readiness", {}),
 };

@@ -116,9 +116,16 @@ void step_rollout(Cluster& cluster, const api::RolloutStep& given, const ReplyWi
                    .all_groups = given.all_groups};
   if (given.task_max_ms != 0) step.task_max = std::chrono::milliseconds(given.task_max_ms);
   cluster.ask(std::move(step), reply.with([given](const RolloutTask& task) {
-    return api::RolloutTask{task.id,          task.version,  task.is_trial,
-                            task.memory,      task.next,     task.good,
-                            task.is_own_copy, task.fallback, warning_about(given, task)};
+    return api::RolloutTask{task.id,
+                            task.version,
+                            task.is_trial,
+                            task.memory,
+                            task.next,
+                            task.good,
+                            task.is_own_copy,
+                            task.fallback,
+                            warning_about(given, task),
+                            task.untried_groups};
   }));
 }
 
@@ -135,6 +142,11 @@ void get_rollout_values(Cluster& cluster, const api::RolloutVersion& wanted,
          "it is replaced, or has not arrived yet"});
   api::RolloutValues answer;
   for (const auto& [key, value] : *values) answer.values[key] = api::kv_value_of(value);
+  if (wanted.version == kLastGoodVersion) {
+    auto untried = cluster.read(ReadUntriedGroups{wanted.prefix});
+    if (!untried.groups.empty()) answer.stages = std::move(untried.stages);
+    answer.untried_groups = std::move(untried.groups);
+  }
   reply.send(answer);
 }
 

@@ -92,7 +92,7 @@ HEARSAY_STRUCT(RolloutStep, "How this member is. Send it twice a second.",
   (Text, process, "Differs with each start of the program. Without it, a crash during the first task of a process is missed.", kOmitEmpty),
   (List<Text>, groups, "If the version in `prepared` has changes that only some members get: a name for each such group that this member is in, up to 1,024. Each group has a first stage of its own.", kOmitEmpty),
   (Optional<RolloutFiles>, files, "For a prefix of files. The status shows them, so that a writer can tell who has applied its change.", kOmitEmpty),
-  (List<Text>, all_groups, "The names of all groups of that version, also of those that this member is not in. A name must stay the same for as long as its change does, and no longer. A change that was being tried when a version was stopped must then pass in a later one.", kOmitEmpty));
+  (List<Text>, all_groups, "The names of all groups of that version, also of those that this member is not in. A name must stay the same for as long as its change does, and no longer. A change that was being tried when a version was stopped must then pass in a later one. Each has up to 512 bytes, and all together 40 KiB.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutTask, "What this member should have.",
   (Text, id, "Apply `version` unless this is empty, or the same as `done`."),
@@ -103,13 +103,16 @@ HEARSAY_STRUCT(RolloutTask, "What this member should have.",
   (Text, good, "The last version that has passed all stages.", kOmitEmpty),
   (bool, own_copy, "Only with `keeps_fallback`: go back to your own copy of `version`, which the cluster has no more.", kOmitEmpty),
   (Text, fallback, "Whenever this is the version that you have, make it your own copy, before you act.", kOmitEmpty),
-  (Text, warning, "A mistake in the step, because of which a part of it was ignored.", kOmitEmpty));
+  (Text, warning, "A mistake in the step, because of which a part of it was ignored.", kOmitEmpty),
+  (List<Text>, untried_groups, "The groups whose changes are in `good`, but have passed on no member yet. Name each in `all_groups` for as long as its change is in the prepared version, and in `groups` if this member is in it. A new member of such a group waits for a turn, and its `fallback` is `empty`.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutVersion, "Selects the present or the last good version.",
   (Text, prefix, "The prefix.", kSubject),
   (Text, version, "The version, or `good` for the last good one."));
 
 HEARSAY_STRUCT(RolloutValues, "One version.",
-  (Map<KvValue>, values, "By key, without the prefix."));
+  (Map<KvValue>, values, "By key, without the prefix."),
+  (List<Text>, untried_groups, "For `good`: as in a task. A member of such a group must take part, and wait for its turn.", kOmitEmpty),
+  (Text, stages, "With `untried_groups`: the stages in which the version has passed, if they are known.", kOmitEmpty));
 
 }  // namespace hearsay::api

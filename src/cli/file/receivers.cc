@@ -24,7 +24,7 @@ Error error_of_unapplied(const api::FileInfo& file, const TagsByMember& tags) {
                             ", which is for " + tags_text(file.where);
   if (matching.empty())
     return {Errc::not_found, cause,
-            "members that come with these tags get it as a part of the last good version; if the tags are wrong, "
+            "members that come with these tags try it in turns; if the tags are wrong, "
             "put it again"};
   return {
       Errc::not_found, cause,

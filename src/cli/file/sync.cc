@@ -13,6 +13,7 @@
 #include "cli/file/client.h"
 #include "cli/file/tagged_changes.h"
 #include "cli/sync/dir_sync.h"
+#include "cli/sync/last_good.h"
 #include "cli/sync/staged.h"
 #include "hearsay/files.h"
 #include "runtime/disk/file.h"
@@ -145,15 +146,17 @@ Readiness readiness_of_contents(const ApiClient& client, const std::string& pref
   return {"it cannot get " + wanted.waits_for + ": " + wanted.error, true};
 }
 
-Readiness readiness_for(const ApiClient& client, const std::string& prefix, const Files& next, const Files& good) {
+Readiness readiness_for(const ApiClient& client, const std::string& prefix, const Files& next, const Files& good,
+                        const std::vector<std::string>& untried) {
   const auto own = client.call(api::kGetTags);
   if (!own) return {"it is waiting for " + own.error().cause};
   // Each file makes at most three groups, and each deleted one a fourth. But puts at the same moment can exceed the
   // limit on names.
   static_assert(kRolloutGroupsMax >= 4 * kFileNamesMax);
-  GroupNames groups = groups_of_changes(next, good, own->tags);
-  if (groups.all.size() > kRolloutGroupsMax)
-    return {std::format("the version has more than {} changes that are only for some members", kRolloutGroupsMax),
+  GroupNames groups = groups_of_changes(next, good, own->tags, untried);
+  if (fault_of(StepRollout{.prefix = "any/", .stages = "1", .all_groups = groups.all}))
+    return {std::format("its {} changes that are only for some members are too many for one version",
+                        groups.all.size()),
             true};
   if (is_for_others(next, good, own->tags)) return {.is_excluded = true, .all_groups = std::move(groups.all)};
   Readiness readiness = readiness_of_contents(client, prefix, next);
@@ -190,7 +193,9 @@ StagedSource staged_files(const ApiClient& client, const std::string& prefix, Di
   };
   return {"file sync",
           std::string(kFileKeyPrefix) + prefix,
-          [&](const Files& next, const Files& good) { return readiness_for(client, prefix, next, good); },
+          [&](const Files& next, const Files& good, const std::vector<std::string>& untried) {
+            return readiness_for(client, prefix, next, good, untried);
+          },
           [&](const Files& values) { return held_files(client, prefix, values); },
           lacks_part,
           [&](const Files& values) { return find_files(prefix, sync, contents, values); }};

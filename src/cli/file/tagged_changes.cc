@@ -1,8 +1,9 @@
 #include "cli/file/tagged_changes.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
-#include <optional>
+#include <set>
 
 #include "services/files/record.h"
 #include "services/rollout/records.h"
@@ -20,13 +21,6 @@ Files own_announcements(Files announcements, const Tags& tags) {
 
 using services::files::Record;
 
-// The members that have the tags in `with`, and not those in `without`.
-struct GroupOfFile {
-  std::string name;
-  Tags with;
-  std::optional<Tags> without{};
-};
-
 std::map<std::string, Record> records_of(const Files& announcements) {
   std::map<std::string, Record> records;
   for (const auto& [name, announcement] : announcements) {
@@ -35,33 +29,73 @@ std::map<std::string, Record> records_of(const Files& announcements) {
   return records;
 }
 
-// Without the member that has put it, so that the same file gets the same name again.
-std::string change_name(const char* kind, const std::string& file, Record record) {
-  record.origin = record.zone = "";
-  return std::string(kind) + " " + services::rollout::id_of({file, services::files::encode(record)});
+constexpr std::string_view kGets = "gets";
+
+// Such as "+1a2b3c4d" for each.
+std::vector<std::string> words_of_tags(char sign, const Tags& tags) {
+  constexpr std::size_t kDigits = 8;
+  std::vector<std::string> words;
+  for (const auto& [tag, value] : tags)
+    words.push_back(sign + services::rollout::id_of({tag, value}).substr(0, kDigits));
+  return words;
 }
 
-std::vector<GroupOfFile> find_groups(const Files& next, const Files& good) {
+// The group of those that have all tags in `with`, and not all in `without`. Its name says so, because an untried
+// group outlasts the version that its change can be compared with.
+std::string name_of_group(std::string_view kind, const std::string& file, Record record, const Tags& with,
+                          const Tags& without = {}) {
+  record.origin = record.zone = "";  // so that the same file gets the same name again
+  std::string name = std::string(kind) + " " + services::rollout::id_of({file, services::files::encode(record)});
+  for (const std::string& word : words_of_tags('+', with)) name += word;
+  for (const std::string& word : words_of_tags('-', without)) name += word;
+  return name;
+}
+
+bool is_in_group(const std::string& name, const Tags& tags) {
+  const auto has_all = [&](char sign) {
+    const auto is_named = [&](const std::string& word) { return name.contains(word); };
+    return std::ranges::count_if(words_of_tags(sign, tags), is_named) >= std::ranges::count(name, sign);
+  };
+  return has_all('+') && !(name.contains('-') && has_all('-'));
+}
+
+std::set<std::string> find_groups(const Files& next, const Files& good) {
   const auto after = records_of(next);
   const auto before = records_of(next == good ? Files{} : good);
-  std::vector<GroupOfFile> groups;
+  std::set<std::string> groups;
   for (const auto& [name, record] : after) {
     const auto earlier = before.find(name);
     if (earlier != before.end() && earlier->second == record) continue;
-    if (!record.where.empty()) groups.push_back({change_name("gets", name, record), record.where});
+    if (!record.where.empty()) groups.insert(name_of_group(kGets, name, record, record.where));
     if (earlier == before.end()) continue;
     // A wider --tag brings the file to members that have never had it, and a narrower one takes it from some.
     const Tags& had = earlier->second.where;
     if (!std::ranges::includes(record.where, had))
-      groups.push_back({change_name("gains", name, record), record.where, had});
+      groups.insert(name_of_group("gains", name, record, record.where, had));
     if (!std::ranges::includes(had, record.where))
-      groups.push_back({change_name("loses", name, record), had, record.where});
+      groups.insert(name_of_group("loses", name, record, had, record.where));
   }
   for (const auto& [name, record] : before) {
     if (!after.contains(name) && !record.where.empty())
-      groups.push_back({change_name("deletes", name, record), record.where});
+      groups.insert(name_of_group("deletes", name, record, record.where));
   }
   return groups;
+}
+
+// A file that was replaced or deleted needs no trial any more. But nothing tells whether a group that has gained or
+// lost a file will ever come, so those stay for as long as there is room.
+void add_untried_groups(const Files& next, const std::vector<std::string>& untried, std::set<std::string>& groups) {
+  if (untried.empty()) return;
+  const std::set<std::string> of_present_files = find_groups(next, next);
+  for (const std::string& name : untried) {
+    if (of_present_files.contains(name)) groups.insert(name);
+  }
+  std::size_t bytes = 0;
+  for (const std::string& name : groups) bytes += name.size();
+  for (const std::string& name : untried) {
+    const bool has_room = groups.size() < kRolloutGroupsMax && bytes + name.size() <= kRolloutGroupNamesBytesMax;
+    if (has_room && !name.starts_with(kGets) && groups.insert(name).second) bytes += name.size();
+  }
 }
 
 }  // namespace
@@ -71,13 +105,13 @@ bool is_for_others(const Files& next, const Files& good, const Tags& tags) {
   return next != good && (own.empty() || own == own_announcements(good, tags));
 }
 
-GroupNames groups_of_changes(const Files& next, const Files& good, const Tags& tags) {
-  GroupNames names;
-  for (const GroupOfFile& group : find_groups(next, good)) {
-    names.all.push_back(group.name);
-    const bool is_left_out = group.without && std::ranges::includes(tags, *group.without);
-    if (std::ranges::includes(tags, group.with) && !is_left_out) names.own.push_back(group.name);
-  }
+GroupNames groups_of_changes(const Files& next, const Files& good, const Tags& tags,
+                             const std::vector<std::string>& untried) {
+  std::set<std::string> groups = find_groups(next, good);
+  add_untried_groups(next, untried, groups);
+  GroupNames names{.all = {std::from_range, groups}};
+  std::ranges::copy_if(groups, std::back_inserter(names.own),
+                       [&](const std::string& name) { return is_in_group(name, tags); });
   return names;
 }
 

@@ -15,11 +15,12 @@ namespace hearsay::cli {
 bool is_for_others(const Files& next, const Files& good, const Tags& tags);
 
 // See StepRollout::groups and all_groups: one for each file that only some members get or lose. A late member may
-// come from any version, so all files count if `next` is the good one.
+// come from any version, so all files count if `next` is the good one. `untried`: see RolloutTask::untried_groups.
 struct GroupNames {
-  std::vector<std::string> own;
-  std::vector<std::string> all;
+  std::vector<std::string> own{};
+  std::vector<std::string> all{};
 };
-GroupNames groups_of_changes(const Files& next, const Files& good, const Tags& tags);
+GroupNames groups_of_changes(const Files& next, const Files& good, const Tags& tags,
+                             const std::vector<std::string>& untried = {});
 
 }  // namespace hearsay::cli

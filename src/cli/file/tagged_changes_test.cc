@@ -64,4 +64,22 @@ TEST_F(TaggedChanges, all_tagged_files_count_for_a_late_member) {
   EXPECT_TRUE(groups({}).empty());
 }
 
+TEST_F(TaggedChanges, an_untried_file_keeps_its_group_until_it_is_replaced) {
+  const std::vector<std::string> untried = groups(db);
+  next["all"] = file(2);
+  EXPECT_EQ(groups_of_changes(next, good, db, untried).own, untried);
+  EXPECT_TRUE(groups_of_changes(next, good, web, untried).own.empty());
+  next["db"] = file(2, db);
+  EXPECT_EQ(groups_of_changes(next, good, web, untried).all, groups(db));
+}
+
+TEST_F(TaggedChanges, a_new_machine_can_tell_that_it_gains_or_loses_a_file_without_the_version_before) {
+  next["db"] = file(1);
+  next.erase("web");
+  const std::vector<std::string> untried = groups_of_changes(next, good, {}).all;
+  EXPECT_EQ(groups_of_changes(next, next, web, untried).own.size(), 2u);
+  EXPECT_EQ(groups_of_changes(next, next, {}, untried).own.size(), 1u);
+  EXPECT_TRUE(groups_of_changes(next, next, db, untried).own.empty());
+}
+
 }  // namespace hearsay::cli

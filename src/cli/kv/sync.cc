@@ -17,6 +17,7 @@
 #include "cli/command.h"
 #include "cli/kv/copy.h"
 #include "cli/sync/dir_sync.h"
+#include "cli/sync/last_good.h"
 #include "cli/sync/staged.h"
 #include "hearsay/rollouts.h"
 

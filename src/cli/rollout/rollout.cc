@@ -73,6 +73,7 @@ void print_rollout(const api::Rollout& rollout, Terminal& terminal) {
   for (const api::RolloutMember& member : rollout.members) {
     const std::string has = member.version.empty()                               ? "-"
                             : member.version == services::rollout::kLocalVersion ? "its earlier files"
+                            : member.version == services::rollout::kEmptyVersion ? "no files"
                             : member.version == rollout.now.version              ? "this version"
                             : member.version == rollout.good                     ? "the one before"
                                                                                  : printable(member.version);

@@ -30,6 +30,7 @@ class SavedRolloutReader {
     keep(rollout::kRestoringRecord);
     keep("good/");
     keep(rollout::kSuspectGroupsFolder);
+    keep(rollout::kTriedGroupsFolder);
     read_good_keys();
     if (!last.run.empty()) keep_run(last.run, out_.present == out_.good);
     if (out_.present == out_.good) return std::move(out_);

@@ -294,7 +294,8 @@ bool DirSync::write() {
     dir_.refuse();
     return false;
   }
-  if (!options_.stages) dir_.drop_fallback();  // a later sync with --stages begins from this version
+  if (!options_.stages && !may_go_back_to_nothing_)
+    dir_.drop_fallback();  // a later sync with --stages begins from this version
   if (may_go_back_to_nothing_ && dir_.present().empty() && !dir_.has_fallback()) {
     if (const auto made = dir_.make_empty_fallback(); !made) {
       dir_.refuse();

@@ -22,18 +22,11 @@ constexpr std::chrono::minutes kWritingMax{10};
 constexpr std::chrono::seconds kLastStepMax{2};
 constexpr std::chrono::seconds kHeartbeatPause{2};
 constexpr std::chrono::seconds kStuckPause{5};
-// For --last-good.
-constexpr std::chrono::seconds kStuckMax{30};
-constexpr std::chrono::minutes kDownloadMax{30};
-
-std::string memory_path(const DirSync& sync) { return sync.path() + "/..rollout"; }
 
 Result<Files> values_of_version(const ApiClient& client, const StagedSource& source, const std::string& version) {
   const auto answer = client.call(api::kGetRolloutValues, {source.prefix, version}, kLong);
   if (!answer) return Failure(answer.error());
-  Files values;
-  for (const auto& [name, value] : answer->values) values[name] = value_of(value);
-  return values;
+  return files_of(*answer);
 }
 
 // While it exists, it tells the agent that this process is alive, although a command keeps it from taking steps.
@@ -73,18 +66,20 @@ class SyncedMachine final : public services::rollout::Machine {
   }
   void log(const std::string& line) override { sync_.print_message(line); }
 
-  Readiness prepare(const std::string& version, const std::string& good) override {
-    has_good_version_ = !good.empty();
+  Readiness prepare(const std::string& version, const RolloutTask& task) override {
+    has_good_version_ = !task.good.empty();
     if (!source_.readiness) return {};
-    if (version == ready_) return last_;
+    const std::pair basis(task.good, task.untried_groups);
+    if (version == ready_ && basis == basis_of_last_) return last_;
     // The cause has numbers that change all the time, and each new text is gossiped.
     const auto now = std::chrono::steady_clock::now();
     if (last_.is_stuck && now - looked_at_ < kStuckPause) return last_;
     looked_at_ = now;
     const auto next = values_of_version(client_, source_, version);
     if (!next) return {next.error().cause};
-    const auto before = values_of_version(client_, source_, good);
-    last_ = source_.readiness(*next, before ? *before : Files{});
+    const auto before = values_of_version(client_, source_, task.good);
+    last_ = source_.readiness(*next, before ? *before : Files{}, task.untried_groups);
+    basis_of_last_ = basis;
     ready_ = last_.waits_for.empty() && !last_.is_excluded ? version : "";
     return last_;
   }
@@ -157,6 +152,7 @@ class SyncedMachine final : public services::rollout::Machine {
   std::optional<RolloutFiles> files_;
   bool has_good_version_ = false;
   Readiness last_;
+  std::pair<std::string, std::vector<std::string>> basis_of_last_;  // the good version, and its untried groups
   std::chrono::steady_clock::time_point looked_at_{};
 };
 
@@ -191,8 +187,8 @@ Result<RolloutTask> send_step(const ApiClient& client, const StepRollout& step, 
   if (!task && task.error().code == Errc::invalid_argument && !step.is_stopping)
     task = client.call(api::kStepRollout, plain, patience);
   if (!task) return Failure(task.error());
-  return RolloutTask{task->id,   task->version, task->trial,    task->memory,
-                     task->next, task->good,    task->own_copy, task->fallback};
+  return RolloutTask{task->id,   task->version,  task->trial,    task->memory,        task->next,
+                     task->good, task->own_copy, task->fallback, task->untried_groups};
 }
 
 // Adds the health to the step. `is_first_run`: a service that is missing is a typing error. Later it may be missing
@@ -237,88 +233,34 @@ bool wait_for_next_step(const ApiClient& client, const StagedSource& source, con
   return true;
 }
 
-bool is_first_version_unproven(const ApiClient& client, const StagedSource& source) {
+// A boot script that waits would otherwise show no sign of life, even if the turns are halted.
+void tell_of_rollout(const ApiClient& client, const StagedSource& source, DirSync& sync, std::string& told) {
   const auto all = client.call(api::kListRollouts, {source.prefix});
-  if (!all || all->rollouts.empty()) return false;
+  if (!all || all->rollouts.empty() || all->rollouts.front().now.prefix != source.prefix) return;
   const api::Rollout& rollout = all->rollouts.front();
-  return rollout.now.prefix == source.prefix && rollout.good.empty() &&
-         rollout.cause != name_of(Rollout::Cause::incomplete);
+  if (rollout.now.state != name_of(Rollout::State::done) && std::exchange(told, rollout.line) != rollout.line)
+    sync.print_message(rollout.line);
 }
 
-// Waits for the agent to be complete, and for the contents of files.
-Result<Files> await_last_good(const ApiClient& client, const StagedSource& source, DirSync& sync,
-                              const console::Interrupts& interrupts) {
-  const auto began = std::chrono::steady_clock::now();
-  std::string told;
-  do {
-    const auto ready = client.call(api::kGetReadiness);
-    auto values = values_of_version(client, source, std::string(kLastGoodVersion));
-    if (!values) return values;
-    Readiness readiness = source.readiness ? source.readiness(*values, *values) : Readiness{};
-    if (ready && !ready->incomplete.empty()) readiness = {ready->incomplete, true};
-    if (readiness.waits_for.empty()) return values;
-    if (std::chrono::steady_clock::now() - began > (readiness.is_stuck ? kStuckMax : kDownloadMax))
-      return fail(Errc::timed_out, readiness.waits_for, "try again later");
-    if (told != readiness.waits_for) sync.print_message(readiness.waits_for);
-    told = readiness.waits_for;
-  } while (!interrupts.wait(kStepPauseMs));
-  return fail(Errc::wrong_state, "interrupted; the directory stays as it is");
-}
-
-// The files are in place, so a failure is only reported.
-void save_after_boot(DirSync& sync, const std::string& memory) {
-  if (const auto written = disk::replace_file(memory_path(sync), memory, "directory"); !written)
-    sync.print_message(describe(written.error()));
-}
-
-// A boot script runs at every start, also on members that are late, skipped or held back by a halt. None: the
-// directory has no files of a sync with --stages.
-std::optional<int> maybe_keep_staged_files(const ApiClient& client, const StagedSource& source, DirSync& sync) {
-  using services::rollout::BootCourse;
-  const auto saved = disk::read_file(memory_path(sync));
-  if (!saved || !sync.dir().has_fallback()) return std::nullopt;
-  const auto values = values_of_version(client, source, std::string(kLastGoodVersion));
-  const std::string good = values ? services::rollout::version_of({values->begin(), values->end()}) : "";
-  const BootCourse course = services::rollout::boot_course(*saved, source.prefix, good);
-  if (course == BootCourse::fetch) return std::nullopt;
-  if (course == BootCourse::keep) sync.dir().keep_as_fallback();
-  const bool goes_back = !sync.dir().is_at_fallback();
-  sync.print_message(goes_back
-                         ? "going back to the files from before the version that was being tried"
-                         : "the directory keeps its files; its sync with --stages takes new versions in its turn");
-  // This also restores names that somebody has deleted.
-  sync.go_back();
-  if (goes_back && sync.dir().is_at_fallback())
-    save_after_boot(sync, services::rollout::memory_after_going_back(*saved));
-  return sync.error().empty() ? kDone : kFailed;
-}
-
-}  // namespace
-
-int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& sync,
-               const console::Interrupts& interrupts, Terminal& terminal) {
-  const auto soak = base::parse_duration(options.soak);
-  if (!soak)
-    return wrong_usage(terminal, source.command, "\"" + options.soak + "\" is not a duration",
-                       "write for example --soak 30s");
-  StepRollout first{.prefix = source.prefix,
-                    .stages = options.stages.value_or(""),
-                    .soak = *soak,
-                    .holder = sync.path(),
-                    .task_max = 2 * sync.command_timeout() + kWritingMax,
-                    .process = std::to_string(std::chrono::system_clock::now().time_since_epoch().count())};
+// With --once, it ends when the directory has its first files. Returns the exit status.
+int take_part(const SyncOptions& options, StepRollout first, const StagedSource& source, DirSync& sync,
+              const console::Interrupts& interrupts, Terminal& terminal) {
+  first.prefix = source.prefix;
+  first.holder = sync.path();
+  first.task_max = 2 * sync.command_timeout() + kWritingMax;
   if (const auto error = fault_of(first)) return wrong_usage(terminal, source.command, *error);
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, source.command, client.error());
   if (const auto saved = disk::read_file(memory_path(sync))) first.memory = *saved;
   const auto memory = services::rollout::decode<services::rollout::Report>(first.memory);
-  const bool has_run_before = !memory.stages.empty();
+  const bool has_run_before = !memory.stages.empty() && !memory.awaits_sync;
   if (!has_run_before || memory.is_unproven) sync.distrust_present();
 
   SyncedMachine machine(*client, source, sync, interrupts);
   Follower follower(machine, first);
   net::SystemClock clock;
   bool has_begun = false;
+  std::string told_state;
   for (std::string told;;) {
     if (agent::inherits_orphans()) agent::reap_orphans();
     StepRollout step = follower.next_step();
@@ -332,9 +274,16 @@ int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& 
       const bool is_passing = task.error().code == Errc::unreachable || task.error().code == Errc::timed_out;
       if (!is_passing && !has_begun) return report(terminal, source.command, task.error());
     }
-    if (task && !has_begun) warn_of_slow_checks(*client, options, *soak, sync);
+    if (task && !has_begun) warn_of_slow_checks(*client, options, first.soak, sync);
     has_begun = has_begun || task;
     const Result<bool> has_worked = task ? follower.on_task(clock.now().steady, *task) : Failure(task.error());
+    if (options.once && follower.has_fetched()) {
+      static_cast<void>(send_step(*client, follower.hand_over(), kLastStepMax));
+      sync.print_message("start the sync with --stages within " + base::duration_text(first.task_max) +
+                         ", or the rollout halts, because nobody watches these files");
+      return kDone;
+    }
+    if (options.once) tell_of_rollout(*client, source, sync, told_state);
     const std::string error = has_worked ? "" : describe(has_worked.error());
     if (!error.empty() && error != told) sync.print_message("waiting: " + error);
     told = error;
@@ -343,35 +292,42 @@ int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& 
     if (has_more_to_do ? interrupts.wait(0) : !wait_for_next_step(*client, source, options, sync, interrupts))
       break;
   }
-  if (!has_begun) return kDone;
-  static_cast<void>(send_step(*client, follower.last_step(), kLastStepMax));
-  follower.finish();
-  return kDone;
+  if (has_begun) {
+    static_cast<void>(send_step(*client, follower.last_step(), kLastStepMax));
+    follower.finish();
+  }
+  if (!options.once) return kDone;
+  return report(terminal, source.command, {Errc::wrong_state, "interrupted; the directory has no files yet", ""});
 }
 
-int fetch_last_good(const SyncOptions& options, const StagedSource& source, DirSync& sync,
-                    const console::Interrupts& interrupts, Terminal& terminal) {
-  if (const auto error = fault_of(StepRollout{source.prefix, "1"}))
-    return wrong_usage(terminal, source.command, *error);
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, source.command, client.error());
-  if (const auto status = maybe_keep_staged_files(*client, source, sync)) return *status;
-  const auto values = await_last_good(*client, source, sync, interrupts);
-  if (!interrupts.wait(0) && !sync.dir().present().empty() && is_first_version_unproven(*client, source)) {
-    sync.print_message(
-        "no version has succeeded yet (see `hearsay rollout status`), so the directory keeps its files");
-    return kDone;
-  }
-  const auto files = values ? source.prepare(*values) : values;
-  if (!files) return report(terminal, source.command, files.error());
-  if (!sync.replace(*files)) return kFailed;
-  // A sync with --stages continues from here.
-  sync.dir().keep_as_fallback();
-  const auto saved = disk::read_file(memory_path(sync));
-  const std::string memory = services::rollout::memory_after_fetch(
-      saved ? *saved : "", source.prefix, services::rollout::version_of({values->begin(), values->end()}));
-  if (!saved || *saved != memory) save_after_boot(sync, memory);
-  return kDone;
+}  // namespace
+
+std::string memory_path(const DirSync& sync) { return sync.path() + "/..rollout"; }
+
+Files files_of(const api::RolloutValues& answer) {
+  Files values;
+  for (const auto& [name, value] : answer.values) values[name] = value_of(value);
+  return values;
+}
+
+int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& sync,
+               const console::Interrupts& interrupts, Terminal& terminal) {
+  const auto soak = base::parse_duration(options.soak);
+  if (!soak)
+    return wrong_usage(terminal, source.command, "\"" + options.soak + "\" is not a duration",
+                       "write for example --soak 30s");
+  const std::string process = std::to_string(std::chrono::system_clock::now().time_since_epoch().count());
+  return take_part(options,
+                   {.prefix = "", .stages = options.stages.value_or(""), .soak = *soak, .process = process}, source,
+                   sync, interrupts, terminal);
+}
+
+int fetch_in_turn(const SyncOptions& options, const std::string& stages, const StagedSource& source, DirSync& sync,
+                  const console::Interrupts& interrupts, Terminal& terminal) {
+  // This only limits the retries of its commands. The sync that follows has the real soak.
+  constexpr Duration kSoak = std::chrono::seconds(30);
+  return take_part(options, {.prefix = "", .stages = stages.empty() ? "1" : stages, .soak = kSoak}, source, sync,
+                   interrupts, terminal);
 }
 
 }  // namespace hearsay::cli

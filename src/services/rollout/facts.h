@@ -117,6 +117,9 @@ struct Facts {
   Run good{};                              // of the last version that has passed all stages
   std::set<std::string> once_good{};       // the versions in the history that have passed all stages
   std::set<std::string> suspect_groups{};  // of versions that were stopped since the last good one
+  // The names of the groups whose changes the last good version had untried: those that still are, and the others.
+  std::set<std::string> untried_groups{};
+  std::set<std::string> tried_groups{};
   // The present version is the last good one without some keys. Known only if its plan gives nobody a place.
   bool only_deletes = false;
   bool has_other_run = false;  // the history has one besides the present one, even if it never ended

@@ -10,9 +10,14 @@ namespace {
 
 constexpr Duration kBootRetryPause = std::chrono::seconds(5);
 
+// It is a trial, but its commands may be repeated, because the machine may still be booting.
+bool is_first_turn(const RolloutTask& task) {
+  return task.fallback == kEmptyVersion && task.version != kEmptyVersion;
+}
+
 // The commands of a first version may be repeated, but it does not replace earlier files before it has passed.
 bool may_be_taken_back(const RolloutTask& task) {
-  return task.is_trial || (task.fallback == kLocalVersion && task.version != kLocalVersion);
+  return task.is_trial || is_first_turn(task) || (task.fallback == kLocalVersion && task.version != kLocalVersion);
 }
 
 }  // namespace
@@ -21,7 +26,8 @@ BootCourse boot_course(const std::string& memory, const std::string& prefix, con
   const Report report = decode<Report>(memory);
   if (report.prefix != prefix || report.stages.empty()) return BootCourse::fetch;
   const bool has_passed_good = !good.empty() && report.has == good && report.passed == good;
-  return has_passed_good ? BootCourse::keep : BootCourse::go_back;
+  if (has_passed_good) return BootCourse::keep;
+  return report.fallback == kEmptyVersion ? BootCourse::start_again : BootCourse::go_back;
 }
 
 std::string memory_after_going_back(const std::string& memory) {
@@ -50,7 +56,7 @@ Follower::Follower(Machine& machine, StepRollout first) : machine_(machine), ste
         encode(Report{.prefix = step_.prefix, .has = std::string(kLocalVersion), .format = kReportFormat});
   Report saved = decode<Report>(step_.memory);
   // To its agent, a sync that the version kills again and again would only seem busy.
-  if (saved.phase == Phase::applying && saved.format >= kReportFormat) {
+  if (saved.phase == Phase::applying && saved.format >= kReportFormat && !saved.awaits_sync) {
     restart_trial(saved);
     saved.is_edited = true;
     step_.memory = encode(saved);
@@ -66,7 +72,7 @@ StepRollout Follower::next_step() {
   // The next version comes first, because it may replace one that cannot be had.
   const bool reports_task = task_.next.empty() && !begin_error_.empty();
   step_.prepared = reports_task ? task_.version : task_.next;
-  if (!step_.prepared->empty()) readiness = machine_.prepare(*step_.prepared, task_.good);
+  if (!step_.prepared->empty()) readiness = machine_.prepare(*step_.prepared, task_);
   step_.groups = readiness.groups;
   step_.all_groups = readiness.all_groups;
   step_.files = machine_.files();
@@ -89,10 +95,16 @@ void Follower::save(const std::string& memory) {
   save_error_ = saved ? "" : saved.error().cause;
 }
 
-void Follower::log_new_failure(const std::string& memory) {
-  if (memory == step_.memory || decode<Report>(step_.memory).phase == Phase::failed) return;
-  if (const auto report = decode<Report>(memory); report.phase == Phase::failed)
+void Follower::log_news(const std::string& memory) {
+  if (memory == step_.memory) return;
+  const Report before = decode<Report>(step_.memory);
+  const Report report = decode<Report>(memory);
+  if (report.phase == Phase::failed && before.phase != Phase::failed)
     machine_.log("version " + report.tried + " has failed here: " + report.note);
+  if (report.fallback == kEmptyVersion && before.fallback != kEmptyVersion)
+    machine_.log(
+        "the last good version has a change for some members (--tag) that has passed on none yet, so "
+        "their new machines take turns; see `hearsay rollout status`");
 }
 
 // The agent names the fallback with every task. So a version that has become the good one is kept even if the
@@ -111,7 +123,7 @@ Result<bool> Follower::on_task(Time now, const RolloutTask& task) {
   begin_error_.clear();
   task_ = task;
   maybe_keep(task);
-  log_new_failure(task.memory);
+  log_news(task.memory);
   save(task.memory);
   if (!task.is_trial && task.version != on_trial_) leave_trial();
   if (task.id.empty() || maybe_ask_for_turn(task)) return false;
@@ -156,7 +168,7 @@ Result<bool> Follower::perform(Time now, const RolloutTask& task) {
   retry_at_ = later(now, kBootRetryPause);
   own_copy_task_.clear();
   const bool is_restored = std::exchange(restored_, {}) == task.version && !task.is_trial;
-  const auto applied = machine_.apply(task.version, task.is_trial);
+  const auto applied = machine_.apply(task.version, task.is_trial || is_first_turn(task));
   // Templates are rendered again, which needs room and the cluster's services. Going back must need neither.
   if (is_restored && (!applied || (*applied == Machine::Applied::unchanged && !machine_.error().empty()))) {
     own_copy_task_ = task.id;
@@ -189,6 +201,7 @@ void Follower::return_to_own_copy(Time now, const RolloutTask& task) {
   if (machine_.has_fallback()) machine_.go_back();
   step_.done = task.id;
   step_.fault = machine_.has_fallback() ? machine_.error() : "it has no earlier files to go back to";
+  if (task.version == kEmptyVersion && !machine_.has_files()) step_.fault.clear();  // it has never got any
   held_ = step_.fault.empty() ? task.version : "";
   retry_at_ = later(now, kStepMax);
 }
@@ -210,7 +223,8 @@ void Follower::on_no_answer(Time now, Silence why, Duration waited, bool is_unhe
   Report report = decode<Report>(step_.memory);
   if (task_.id.empty()) {
     // This process has found a trial in its memory. If that had passed, the agent may know that it is over.
-    if (report.phase != Phase::passed || now - silent_since_ >= kStepMax) fail_trial(report, kCrashed);
+    const bool has_crashed = report.phase != Phase::passed || now - silent_since_ >= kStepMax;
+    if (has_crashed && !report.awaits_sync) fail_trial(report, kCrashed);
   } else if (step_.done == task_.id && !step_.fault.empty()) {
     fail_trial(report, step_.fault);
   }
@@ -233,6 +247,19 @@ StepRollout Follower::last_step() {
   report.is_edited = true;
   save(encode(report));
   step_.is_stopping = true;
+  return step_;
+}
+
+bool Follower::has_fetched() const {
+  return !task_.id.empty() && step_.done == task_.id && held_ == task_.version && held_ != kEmptyVersion;
+}
+
+StepRollout Follower::hand_over() {
+  Report report = decode<Report>(step_.memory);
+  if (report.phase != Phase::applying) return last_step();
+  report.awaits_sync = report.is_edited = true;
+  save(encode(report));
+  step_.done.clear();  // so the task stays open, and the sync has as much time to start as a task may take
   return step_;
 }
 

@@ -27,7 +27,8 @@ class Machine {
     std::vector<std::string> groups{};  // see StepRollout::groups
     std::vector<std::string> all_groups{};
   };
-  virtual Readiness prepare(const std::string& version, const std::string& good) = 0;
+  // `task` is the last one, which names the last good version and its untried groups.
+  virtual Readiness prepare(const std::string& version, const RolloutTask& task) = 0;
 
   // Whether a file of this version is for the machine by its present tags, and is not there.
   virtual bool lacks_part_of(const std::string& /*version*/) { return false; }
@@ -51,9 +52,10 @@ class Machine {
 
 // What a boot script that wants the last good version does with a machine that may have files.
 enum class BootCourse : std::uint8_t {
-  fetch,    // no sync with stages has run here, so there is nothing that a turn would protect
-  go_back,  // to its fallback, if it has left that; its sync takes any other version in its turn
-  keep,     // it has passed with the last good version, which is not yet its fallback
+  fetch,        // no sync with stages has run here, so there is nothing that a turn would protect
+  go_back,      // to its fallback, if it has left that; its sync takes any other version in its turn
+  start_again,  // the same, but that fallback is an empty directory, so it then needs files like a new machine
+  keep,         // it has passed with the last good version, which is not yet its fallback
 };
 // `good`: the last good version; empty: it is not known.
 BootCourse boot_course(const std::string& memory, const std::string& prefix, const std::string& good);
@@ -79,9 +81,14 @@ class Follower {
   StepRollout last_step();
   void finish();
 
+  // A boot script that needs a turn runs the same loop, without StepRollout::process, until it has its files.
+  bool has_fetched() const;
+  // Its last step. The machine's sync then continues the trial, and watches the service.
+  StepRollout hand_over();
+
  private:
   void save(const std::string& memory);
-  void log_new_failure(const std::string& memory);
+  void log_news(const std::string& memory);
   void maybe_keep(const RolloutTask& task);
   bool maybe_ask_for_turn(const RolloutTask& task);
   Result<bool> perform(Time now, const RolloutTask& task);

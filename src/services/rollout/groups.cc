@@ -7,10 +7,20 @@
 
 namespace hearsay::services::rollout {
 
+std::string group_id(const std::string& version, const std::string& name) { return version + "." + id_of({name}); }
+
 std::set<std::string> group_ids(const std::string& version, const std::vector<std::string>& names) {
   std::set<std::string> ids;
-  for (const std::string& name : names) ids.insert(version + "." + id_of({name}));
+  for (const std::string& name : names) ids.insert(group_id(version, name));
   return ids;
+}
+
+std::set<std::string> all_group_names(const Facts& facts) {
+  std::set<std::string> names;
+  for (const auto& [name, member] : facts.members) {
+    if (member.report.all_groups_of == facts.present.version) names.insert_range(member.report.all_groups);
+  }
+  return names;
 }
 
 Groups::Groups(const Facts& facts, const Run& run, const std::vector<std::string>& order,
@@ -41,8 +51,8 @@ Groups::Groups(const Facts& facts, const Run& run, const std::vector<std::string
 }
 
 bool Groups::are_proven(const Participant& member) const {
-  return std::ranges::none_of(
-      member.report.groups, [this](const std::string& group) { return first_stage_of_unproven_.contains(group); });
+  return std::ranges::none_of(member.report.groups,
+                              [this](const std::string& group) { return is_in_first_stage(group); });
 }
 
 std::set<std::string> Groups::admitted(const Facts& facts, std::span<const std::string> members) const {

@@ -17,7 +17,10 @@ namespace hearsay::services::rollout {
 inline constexpr Duration kNewGroupMemberWait = std::chrono::minutes(1);
 
 // See Report::groups.
+std::string group_id(const std::string& version, const std::string& name);
 std::set<std::string> group_ids(const std::string& version, const std::vector<std::string>& names);
+// The names of the groups of the present version, also of those without a member.
+std::set<std::string> all_group_names(const Facts& facts);
 
 class Groups {
  public:
@@ -27,6 +30,8 @@ class Groups {
 
   bool are_all_proven() const { return first_stage_of_unproven_.empty(); }
   bool is_proven(const std::string& group) const { return proven_.contains(group); }
+  // It has members in the queue, and too few of them have passed.
+  bool is_in_first_stage(const std::string& group) const { return first_stage_of_unproven_.contains(group); }
   // Whether each group of this member has passed its first stage.
   bool are_proven(const Participant& member) const;
   // Those of these members that no group holds back, if they take their turns in this order.
@@ -45,8 +50,8 @@ class Groups {
   std::map<std::string, std::size_t> first_stage_of_unproven_;  // its size
 };
 
-// Whether a group that has not passed has just lost a member. The rollout then waits for a new machine, which could
-// otherwise get the change as the last good version although no member has tried it.
+// Whether a group that has not passed has just lost a member. The rollout then waits for a new machine, because the
+// change would otherwise become a part of the last good version although no member has tried it.
 bool awaits_new_group_member(const Plan& plan, const Facts& facts);
 
 }  // namespace hearsay::services::rollout

@@ -9,6 +9,7 @@
 #include "services/rollout/plan.h"
 #include "services/rollout/stages.h"
 #include "services/rollout/suspect_groups.h"
+#include "services/rollout/untried_groups.h"
 #include "services/rollout/waits.h"
 
 namespace hearsay::services::rollout {
@@ -126,6 +127,7 @@ class Judge {
   // ---- turns ----
 
   void follow_late_members() {
+    if (!newly_tried_groups(facts_, queue_).groups.empty()) verdict_.due = Due::tried_groups;
     if (queue_.passed == queue_.order.size()) {
       out_.stages = 0;
       const std::optional<Wait> wait = wait_at_end(judged_);
@@ -152,8 +154,9 @@ class Judge {
                                    : "all have passed, and the result is being recorded");
   }
 
-  // A version that changes no member waits for one, because new machines take the last good version at once. That
-  // would not help against a deletion, since the contents of a file go with the last member that it is for.
+  // A version that changes no member waits for one, because that one could then still go back to the version
+  // before. That would not help against a deletion, since the contents of a file go with the last member that it is
+  // for.
   bool may_pass_untried() const {
     const bool is_harmless = facts_.only_deletes && run_.orders.skipped.empty();
     return (is_harmless || run_.orders.is_at_once) && is_only_for_others(facts_, queue_);

@@ -37,7 +37,7 @@ struct Verdict {
   std::set<std::string> unheard{};           // they must wait for that
 
   // The record that the store lacks.
-  enum class Due : std::uint8_t { nothing, plan, halt, good };
+  enum class Due : std::uint8_t { nothing, plan, halt, good, tried_groups };
   Due due = Due::nothing;
   End failure{};             // for Due::halt
   std::string lost{};        // a member that this node has seen fall silent during its turn

@@ -6,6 +6,7 @@
 #include "services/kv/questions.h"
 #include "services/rollout/first_version.h"
 #include "services/rollout/plan.h"
+#include "services/rollout/untried_groups.h"
 #include "services/rollout_keys.h"
 
 namespace hearsay::services::rollout {
@@ -42,6 +43,12 @@ std::string stored_orders(Orders orders) {
   for (const std::string& name : orders.skipped) orders.departed.erase(name);
   orders.skipped.insert(orders.departed.begin(), orders.departed.end());
   return encode(std::move(orders));
+}
+
+std::set<std::string> still_untried(const GoodVersion& good, const std::set<std::string>& tried) {
+  std::set<std::string> names = good.untried_groups;
+  for (const std::string& name : tried) names.erase(name);
+  return names;
 }
 
 // The skips that an order adds. None: it is another order.
@@ -148,6 +155,19 @@ ReadRolloutVersion::Answer Ledger::last_good() const {
   return std::nullopt;
 }
 
+std::set<std::string> Ledger::tried_groups() const {
+  std::set<std::string> names;
+  for (const KvEntry& entry : read(ListKv{key(kTriedGroupsFolder)}))
+    names.merge(decode<TriedGroups>(entry.value).groups);
+  return names;
+}
+
+ReadUntriedGroups::Answer Ledger::untried_groups() const {
+  const GoodVersion good = record<GoodVersion>("last").value_or(GoodVersion{});
+  const auto plan = read(ReadKv{key("plan/" + good.run)});
+  return {{std::from_range, still_untried(good, tried_groups())}, plan ? head_of_plan(*plan).stages : ""};
+}
+
 // Of two concurrent writes of the orders, one is lost. So each skip, halt and abort has a key of its own, too.
 void Ledger::read_run(Run& run) const {
   run.orders = record<Orders>("orders/" + run.id).value_or(Orders{});
@@ -248,6 +268,8 @@ void Ledger::read_records(Facts& facts, const KvVersion& written) const {
   facts.suspect_groups.clear();
   for (const KvEntry& entry : read(ListKv{key(kSuspectGroupsFolder)}))
     facts.suspect_groups.merge(decode<SuspectGroups>(entry.value).groups);
+  facts.tried_groups = tried_groups();
+  facts.untried_groups = still_untried(good, facts.tried_groups);
   for (Run* run : {&facts.good, &facts.present}) {
     run->plan = record<Plan>("plan/" + run->id);
     read_run(*run);
@@ -360,8 +382,17 @@ std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, cons
       // Their changes have passed now, or were taken back.
       for (const KvEntry& entry : read(ListKv{.prefix = key(kSuspectGroupsFolder), .values = false}))
         changes.push_back({entry.key});
-      changes.push_back({key("last"), encode(GoodVersion{run.version, run.id})});
+      changes.push_back(
+          {key("last"), encode(GoodVersion{run.version, run.id, groups_left_untried(facts, verdict.queue)})});
+      for (const KvEntry& entry : read(ListKv{.prefix = key(kTriedGroupsFolder), .values = false}))
+        changes.push_back({entry.key});
       break;
+    case Verdict::Due::tried_groups: {
+      // Not in "last", because that write could replace the record of a newer version.
+      const std::string text = encode(newly_tried_groups(facts, verdict.queue));
+      changes = {{key(kTriedGroupsFolder + id_of({text})), text}};
+      break;
+    }
   }
   return split_into_writes(std::move(changes));
 }

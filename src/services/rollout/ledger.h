@@ -35,6 +35,7 @@ class Ledger {
   Values good() const;
   // See kLastGoodVersion.
   ReadRolloutVersion::Answer last_good() const;
+  ReadUntriedGroups::Answer untried_groups() const;
   // Fills in the records of both runs. `written`: the latest write of the present values.
   void read_records(Facts& facts, const KvVersion& written) const;
   // Fills in the orders and the halt.
@@ -53,6 +54,7 @@ class Ledger {
   }
   template <class Record>
   std::optional<Record> record(const std::string& rest) const;
+  std::set<std::string> tried_groups() const;
   bool has_keys_under(const std::string& folder) const;
   Values values_under(const std::string& prefix) const;
   // The latest first. Each key is that of its run.

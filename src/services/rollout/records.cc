@@ -125,6 +125,8 @@ template std::string encode(Orders);
 template Orders decode(std::string_view);
 template std::string encode(SuspectGroups);
 template SuspectGroups decode(std::string_view);
+template std::string encode(TriedGroups);
+template TriedGroups decode(std::string_view);
 template std::string encode(End);
 template End decode(std::string_view);
 

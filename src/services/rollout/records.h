@@ -35,6 +35,8 @@ inline constexpr std::uint32_t kReportFormat = 2;
 inline constexpr std::string_view kLocalVersion = "local";
 // Stands for the last good version without a file that has since become one for this member.
 inline constexpr std::string_view kPartialVersion = "partial";
+// Stands for the directory of a new machine that needs a turn for its first files (untried_groups.h).
+inline constexpr std::string_view kEmptyVersion = "empty";
 
 // While this record exists, the prefix may have only a part of a version, so every new one is halted. It is an End.
 inline constexpr const char* kRestoringRecord = "restoring";
@@ -65,14 +67,17 @@ struct Report {
   // StepRollout::groups of the version that it has last prepared, each as that version, a dot and a hash of the
   // name.
   std::set<std::string> groups{};
-  std::set<std::string> suspect_groups{};  // the same of those in StepRollout::all_groups (suspect_groups.h)
-  bool names_files = false;                // its program sends StepRollout::files
+  // StepRollout::all_groups of the last new version that it has prepared, and that version if it has any.
+  std::set<std::string> all_groups{};
+  std::string all_groups_of{};
+  bool names_files = false;  // its program sends StepRollout::files
   std::vector<std::string> tagged_files{};
   std::vector<std::string> kept_files{};
 
   bool is_late = false;               // its trial is of a version that has passed all stages
   bool is_new = false;                // ... and needed no turn, because the member or the prefix is new
   bool is_unproven = false;           // it has taken its fallback as a new member, and has not passed with it
+  bool awaits_sync = false;           // a boot script has begun its trial, and the sync is yet to continue it
   bool is_held_up = false;            // it cannot begin yet, and `note` says why
   bool is_stuck = false;              // ... and that needs an operator
   bool is_stopped = false;            // its sync does not run
@@ -119,6 +124,8 @@ struct Report {
   }
   // It has other files than those of its trial.
   bool can_go_back() const { return !is_new || fallback == kLocalVersion; }
+  // Its service may have had no files so far, so it gets more time, and its commands get further tries.
+  bool may_be_booting() const { return is_new || fallback == kEmptyVersion; }
   bool operator==(const Report&) const = default;
   void each(auto field) {
     field("prefix", prefix);
@@ -138,13 +145,15 @@ struct Report {
     field("excluded", excluded);
     field("postponed", postponed);
     field("group", groups);
-    field("suspect_group", suspect_groups);
+    field("any_group", all_groups);
+    field("groups_of", all_groups_of);
     field("names_files", names_files);
     field("tagged_file", tagged_files);
     field("kept_file", kept_files);
     field("late", is_late);
     field("new", is_new);
     field("unproven", is_unproven);
+    field("awaits_sync", awaits_sync);
     field("held_up", is_held_up);
     field("stuck", is_stuck);
     field("stopped", is_stopped);
@@ -187,9 +196,11 @@ bool is_news(const Report& published, Report present);
 struct GoodVersion {
   std::string version{};
   std::string run{};
+  std::set<std::string> untried_groups{};  // when it became good (untried_groups.h)
   void each(auto field) {
     field("version", version);
     field("run", run);
+    field("untried_group", untried_groups);
   }
 };
 
@@ -291,6 +302,13 @@ struct Orders {
 // The groups whose changes may have stopped a version, as in Report::groups (suspect_groups.h).
 inline constexpr const char* kSuspectGroupsFolder = "suspect/";
 struct SuspectGroups {
+  std::set<std::string> groups{};
+  void each(auto field) { field("group", groups); }
+};
+
+// The names of those in GoodVersion::untried_groups that have passed since.
+inline constexpr const char* kTriedGroupsFolder = "tried/";
+struct TriedGroups {
   std::set<std::string> groups{};
   void each(auto field) { field("group", groups); }
 };

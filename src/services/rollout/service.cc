@@ -211,6 +211,11 @@ ReadRolloutVersion::Answer Rollouts::read(const ReadRolloutVersion& question, Ti
   return std::nullopt;
 }
 
+ReadUntriedGroups::Answer Rollouts::read(const ReadUntriedGroups& question, Time /*now*/) const {
+  if (fault_of(StepRollout{question.prefix, "1"})) return {};
+  return Ledger(*registry_, question.prefix).untried_groups();
+}
+
 void Rollouts::on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) {
   for (const std::string& key : keys) {
     if (!key.starts_with(kRolloutReportPrefix)) continue;

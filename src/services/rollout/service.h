@@ -24,6 +24,7 @@ class Rollouts final : public Service {
   void on_command(Context& context, CommandId id, const HandOverRollouts& command);
   std::vector<RolloutParticipant> read(const ReadRolloutParticipants& question, Time now) const;
   ReadRolloutVersion::Answer read(const ReadRolloutVersion& question, Time now) const;
+  ReadUntriedGroups::Answer read(const ReadUntriedGroups& question, Time now) const;
 
   void meet(ServiceRegistry& registry) override { registry_ = &registry; }
   bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) override;

@@ -21,7 +21,8 @@ std::string overdue_note(Duration task_max) {
 bool is_late_turn_without_change(const Report& report, const StepRollout& step,
                                  std::uint32_t undone_interruptions) {
   const bool had_other_version = step.keeps_fallback && report.interruptions == undone_interruptions &&
-                                 report.fallback != report.tried && report.fallback != kLocalVersion;
+                                 report.fallback != report.tried && report.fallback != kLocalVersion &&
+                                 report.fallback != kEmptyVersion;
   return report.is_late && !report.is_new && had_other_version && step.is_unchanged;
 }
 
@@ -59,6 +60,8 @@ Session::Session(std::string self, const StepRollout& first)
     report_.format = kReportFormat;
   }
   if (first.has_gone_back.value_or(false)) return;  // its first step ends the trial
+  // No sync was there to save an orderly end.
+  if (report_.awaits_sync) interrupt_trial(report_);
   // A sync that ends in order saves that. So one that starts in the middle of a trial has crashed.
   const bool has_crashed = first.done.empty() || report_.tried.empty();
   has_crashed_after_passing_ = has_crashed && report_.phase == Phase::passed && !report_.passed.empty();
@@ -120,6 +123,8 @@ void Session::on_silence(const std::string& good) {
   const bool is_overdue = has_sent_heartbeat_ && deadline_ == task_deadline_;
   const char* stopped = report_.phase == Phase::applying ? "its sync has stopped while it applied the version"
                                                          : "its sync has stopped after it had applied the version";
+  if (report_.awaits_sync)
+    stopped = "its boot script has fetched the version, but no sync with --stages has followed";
   if (!has_finished(good)) fail_trial(report_, is_overdue ? overdue_note(task_max_) : stopped);
   apply_event(report_, Event::withdrawal);
   report_.is_stopped = true;
@@ -170,7 +175,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   } else if (facts.blocked_by == Rollout::Cause::none) {
     keep_unknown_failure(facts);
     update_fallback(in);
-    follows_late_turns(in) ? follow(in, facts.good, verdicts.late) : follow(in, facts.present, verdicts.present);
+    follow_verdicts(in);
     forget_outdated_failure(report_, facts);
     if (!facts.is_good(report_.postponed) || !is_behind(report_, facts)) report_.postponed.clear();
     bear_witness(in);
@@ -194,6 +199,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   task_.next = next_;
   task_.fallback = report_.fallback;
   task_.good = facts.good.version;
+  task_.untried_groups.assign_range(facts.untried_groups);
   task_.memory = encode(report_);
   return task_;
 }
@@ -236,7 +242,10 @@ void Session::notice_new_process(const StepRollout& step) {
   const bool has_forgotten_all = std::exchange(has_done_a_task_, !step.done.empty()) && step.done.empty();
   const std::string before = std::exchange(process_, step.process);
   const bool is_new_process = has_forgotten_all || (!before.empty() && !process_.empty() && before != process_);
-  if (is_done(step)) return;
+  const bool follows_boot_script = report_.awaits_sync;
+  if (follows_boot_script) has_boot_script_fetched_ = true;
+  if (!step.process.empty()) report_.awaits_sync = false;  // the script names no process
+  if (is_done(step) || follows_boot_script) return;
   // A sync says that it ends, so it has crashed. A program for release 0.4 cannot say that, and may have been
   // restarted on purpose, but hardly in the middle of a task.
   const bool is_at_risk =
@@ -280,7 +289,8 @@ void Session::watch(const Input& in) {
 
 // A machine that is still booting may need a second try. It gets that unless it has better files to go back to.
 void Session::watch_failed_task(const Input& in) {
-  const bool may_retry = report_.is_new && (!report_.can_go_back() || in.step.is_unchanged);
+  const bool may_retry =
+      report_.fallback == kEmptyVersion || (report_.is_new && (!report_.can_go_back() || in.step.is_unchanged));
   failing_since_ = std::min(failing_since_, in.now);
   if (!may_retry || in.now - failing_since_ >= recovery_time(in.step)) fail_trial(report_, in.step.fault);
 }
@@ -297,7 +307,7 @@ void Session::watch_health(const Input& in) {
   }
   if (!step.unhealthy.empty()) {
     const auto took = std::chrono::ceil<std::chrono::seconds>(in.now - std::min(since_, healthy_since_));
-    const bool is_as_before = !was_healthy_.value_or(true) && !report_.is_new && healthy_since_ == kNever;
+    const bool is_as_before = !was_healthy_.value_or(true) && !report_.may_be_booting() && healthy_since_ == kNever;
     return fail_trial(
         report_, "after " + base::duration_text(took) + (is_as_before ? ", as before, " : ", ") + step.unhealthy);
   }
@@ -306,7 +316,7 @@ void Session::watch_health(const Input& in) {
 }
 
 Duration Session::recovery_time(const StepRollout& step) const {
-  if (report_.is_new) return step.soak + kRecoveryMax;
+  if (report_.may_be_booting()) return step.soak + kRecoveryMax;
   return was_healthy_.value_or(false) ? std::min(step.soak, kRecoveryMax) : step.soak;
 }
 

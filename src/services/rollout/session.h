@@ -80,18 +80,27 @@ class Session {
   // session_turns.cc
   void keep_unknown_failure(const Facts& facts);
   void update_fallback(const Input& in);
-  bool is_taking_first_files() const;
-  bool has_missed_first_files(const Input& in) const;
-  void take_first_files(const Input& in);
   void begin_without_turn(const Input& in, const Run& run);
+  void follow_verdicts(const Input& in);
   bool follows_late_turns(const Input& in) const;
-  bool awaits_first_commands(const Input& in) const;
   void follow(const Input& in, const Run& run, const Verdict& verdict);
   bool awaits_calm(const Input& in) const;
   bool awaits_boot(const Input& in) const;
   void take_turn(const Input& in, const Run& run, const Verdict& verdict);
   void pass_on_failure(const Input& in);
   void bear_witness(const Input& in);
+
+  // session_first_files.cc
+  bool has_no_files() const;
+  // REQUIRES: there is a last good version.
+  void maybe_take_first_files(const Input& in);
+  bool needs_no_turn(const Input& in) const;
+  bool awaits_own_groups(const Input& in) const;
+  void wait_without_files();
+  bool is_taking_first_files() const;
+  bool has_missed_first_files(const Input& in) const;
+  void take_first_files(const Input& in);
+  bool awaits_first_commands(const Input& in) const;
 
   // session_barred.cc
   void watch_barred_trial(const Input& in);
@@ -135,6 +144,7 @@ class Session {
   std::optional<bool> was_healthy_;         // before it applied the version; none: this agent has started since
   bool was_ever_healthy_ = false;           // since the last start
   bool has_taken_good_ = false;             // as its first files
+  bool has_boot_script_fetched_ = false;    // those files
   bool had_contact_ = false;                // with another member, during this trial
   bool is_barred_ = false;
   bool is_going_back_ = false;

@@ -28,7 +28,7 @@ std::string id_of_trial_task(const Report& report) {
 RolloutTask Session::choose_task(const Input& in) const {
   if (is_trying(report_.phase) && in.now < heard_at_) return {.version = report_.tried};
   if (is_trying(report_.phase))
-    return {.id = id_of_trial_task(report_), .version = report_.tried, .is_trial = !report_.is_new};
+    return {.id = id_of_trial_task(report_), .version = report_.tried, .is_trial = !report_.may_be_booting()};
   RolloutTask task = fallback_task(in);
   // Otherwise all members would apply a version again, at the same moment, when it has become the good one.
   const StepRollout& step = in.step;
@@ -55,7 +55,7 @@ RolloutTask Session::fallback_task(const Input& in) const {
   if (report_.has == fallback) return stay_with(fallback);
   if (in.step.keeps_fallback) return {.id = fallback, .version = fallback, .is_own_copy = true};
   // The cluster has only the last good version. If that is the one to leave, the program must help itself.
-  return take(report_.tried == good ? "" : good);
+  return take(report_.tried == good || fallback == kEmptyVersion ? "" : good);
 }
 
 // For so long that an operator will ask why. A new member holds up nobody.
@@ -74,14 +74,15 @@ void Session::write_note(const Input& in) {
   const bool stays_unprepared = is_unprepared && in.now - unprepared_since_ >= kReportWait;
   report_.is_stuck = (is_held_up && step.is_stuck) || stays_unprepared || in.facts.lacks_room;
   report_.is_held_up = is_held_up || awaits_calm(in) || awaits_boot(in) || report_.is_stuck;
-  const bool has_gone_back =
-      !is_trying(report_.phase) && !report_.tried.empty() && !report_.has.empty() && report_.has != report_.tried;
+  const bool has_gone_back = !is_trying(report_.phase) && !report_.tried.empty() && !report_.has.empty() &&
+                             report_.has != report_.tried && report_.has != kEmptyVersion;
   const bool was_checked_since = step.health_age <= in.now - has_since_;
   report_.is_still_unhealthy = has_gone_back && was_checked_since && !step.unhealthy.empty();
   if (report_.phase == Phase::failed) return;
   report_.note = is_done(step) ? step.fault : "";
   if (report_.is_still_unhealthy) report_.note = kStillUnhealthy;
   if (report_.phase == Phase::soaking) report_.note = awaits_first_check(in) ? kAwaitsCheck : step.unhealthy;
+  if (report_.awaits_sync) report_.note = "its boot script has fetched it, and its sync has not started yet";
   if (awaits_boot(in)) report_.note = kAwaitsBoot;
   if (awaits_calm(in)) report_.note = calm_note();
   if (stays_unprepared) report_.note = "its program does not name the version " + next_ + " in `prepared`";

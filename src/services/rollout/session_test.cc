@@ -14,7 +14,7 @@ struct RecordingMachine final : Machine {
     return {};
   }
   void log(const std::string& /*line*/) override {}
-  Readiness prepare(const std::string& /*version*/, const std::string& /*good*/) override { return {}; }
+  Readiness prepare(const std::string& /*version*/, const RolloutTask& /*task*/) override { return readiness; }
   Result<Applied> apply(const std::string& version, bool /*is_trial*/) override {
     if (version == unavailable) return fail(Errc::not_found, "a service is missing");
     ++applied[version];
@@ -27,6 +27,7 @@ struct RecordingMachine final : Machine {
   void keep_as_fallback() override { fallback = present; }
   void go_back() override { present = fallback; }
 
+  Readiness readiness;
   std::string present = "old";
   std::string fallback;
   std::string memory;

@@ -6,7 +6,6 @@
 #include "services/rollout/groups.h"
 #include "services/rollout/queue.h"
 #include "services/rollout/session.h"
-#include "services/rollout/suspect_groups.h"
 
 namespace hearsay::services::rollout {
 
@@ -49,30 +48,7 @@ void Session::update_fallback(const Input& in) {
     report_.fallback = report_.has;
     report_.is_unproven = true;
   }
-  if (has_missed_first_files(in)) {
-    move(in, Event::withdrawal);
-    take_first_files(in);
-  }
-  if (report_.fallback.empty() && !good.empty()) take_first_files(in);
-}
-
-bool Session::is_taking_first_files() const {
-  return has_taken_good_ && report_.is_new && report_.phase == Phase::applying;
-}
-
-// Another version has become the last good one before it had fetched its first files, so the cluster has them no
-// more.
-bool Session::has_missed_first_files(const Input& in) const {
-  return is_taking_first_files() && in.step.done.empty() && !in.facts.good.version.empty() &&
-         !in.facts.is_good(report_.tried);
-}
-
-// A member without files has nothing that a turn would protect, and an autoscaler is waiting for it.
-void Session::take_first_files(const Input& in) {
-  report_.fallback = in.facts.good.version;
-  report_.is_unproven = true;
-  has_taken_good_ = report_.phase == Phase::waiting;  // otherwise it has taken another version for the first one
-  begin_without_turn(in, in.facts.good);
+  if (!good.empty()) maybe_take_first_files(in);
 }
 
 void Session::begin_without_turn(const Input& in, const Run& run) {
@@ -88,6 +64,19 @@ void Session::begin_without_turn(const Input& in, const Run& run) {
   had_contact_ = false;
 }
 
+void Session::follow_verdicts(const Input& in) {
+  const Facts& facts = in.facts;
+  next_.clear();
+  if (awaits_own_groups(in)) {
+    next_ = facts.good.version;
+    return;
+  }
+  follows_late_turns(in) ? follow(in, facts.good, in.verdicts.late)
+                         : follow(in, facts.present, in.verdicts.present);
+  // Even during a halt, because it may need no turn.
+  if (has_no_files() && report_.phase == Phase::waiting && next_.empty()) next_ = facts.good.version;
+}
+
 // A member tries one version at a time, and the newer one comes first.
 bool Session::follows_late_turns(const Input& in) const {
   if (in.facts.is_present_good()) return true;
@@ -99,15 +88,7 @@ bool Session::follows_late_turns(const Input& in) const {
   return is_behind(report_, in.facts) || (is_engaged && report_.trial == in.facts.good.trial());
 }
 
-// If the commands fail with the last good version, the machine is probably still booting. In a turn, their first
-// failure would halt the next version.
-bool Session::awaits_first_commands(const Input& in) const {
-  return is_taking_first_files() && in.step.not_ready.empty() && in.now - since_ < recovery_time(in.step) &&
-         !in.facts.shown().orders.is_at_once;
-}
-
 void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
-  next_.clear();
   if (report_.trial != run.trial() && awaits_first_commands(in)) return;
   // While a first version fails elsewhere, it must not replace files that work.
   const bool has_own_files = report_.fallback == kLocalVersion && report_.tried.empty();
@@ -153,6 +134,7 @@ bool Session::awaits_calm(const Input& in) const {
 
 // A machine that is still booting would fail any version. It gets as much time as a new one.
 bool Session::awaits_boot(const Input& in) const {
+  if (report_.fallback == kEmptyVersion) return false;  // its service may need files to start
   const bool may_be_booting = !was_ever_healthy_ && in.now - running_since_ < in.step.soak + kRecoveryMax;
   return may_be_booting && report_.phase == Phase::waiting && !next_.empty() && !in.facts.shown().orders.is_at_once;
 }
@@ -170,7 +152,10 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
   }
   if (is_prepared && !is_excluded && &run == &in.facts.present) report_.excluded.clear();
   if (is_prepared) report_.groups = group_ids(run.version, step.groups);
-  if (is_prepared && &run == &in.facts.present) report_.suspect_groups = suspects_among(step.all_groups, in.facts);
+  if (is_prepared && &run == &in.facts.present) {
+    report_.all_groups = {std::from_range, step.all_groups};
+    report_.all_groups_of = step.all_groups.empty() ? "" : run.version;
+  }
   const bool is_ready = is_prepared ? step.not_ready.empty() : !step.prepared;
   // It cannot speak for a change that it does not get. After the stages it catches up like any other.
   const bool stands_aside = is_excluded && &run == &in.facts.present;

@@ -38,28 +38,18 @@ SuspectGroups suspects_of_abort(const Facts& facts) {
   return {groups};
 }
 
-std::set<std::string> suspects_among(const std::vector<std::string>& names, const Facts& facts) {
+bool awaits_suspect_group(const Facts& facts, const Queue& queue) {
   const std::string& version = facts.present.version;
   std::set<std::string> carried;
   for (const std::string& id : facts.suspect_groups) {
     const std::size_t dot = id.find('.');
     if (dot != std::string::npos && !id.starts_with(version)) carried.insert(version + id.substr(dot));
   }
-  if (carried.empty()) return {};
-  std::set<std::string> ids = group_ids(version, names);
-  std::erase_if(ids, [&](const std::string& id) { return !carried.contains(id); });
-  return ids;
-}
-
-bool awaits_suspect_group(const Facts& facts, const Queue& queue) {
-  const Run& run = facts.present;
-  const auto is_awaited = [&](const std::string& id) {
-    return id.starts_with(run.version) && !queue.groups.is_proven(id);
-  };
-  const auto names_one = [&](const auto& entry) {
-    return std::ranges::any_of(entry.second.report.suspect_groups, is_awaited);
-  };
-  return !run.orders.is_at_once && std::ranges::any_of(facts.members, names_one);
+  if (carried.empty() || facts.present.orders.is_at_once) return false;
+  return std::ranges::any_of(all_group_names(facts), [&](const std::string& name) {
+    const std::string id = group_id(version, name);
+    return carried.contains(id) && !queue.groups.is_proven(id);
+  });
 }
 
 }  // namespace hearsay::services::rollout

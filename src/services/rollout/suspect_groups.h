@@ -6,7 +6,6 @@
 
 #include <set>
 #include <string>
-#include <vector>
 
 #include "services/rollout/queue.h"
 
@@ -17,11 +16,8 @@ SuspectGroups suspects_of_halt(const Facts& facts, const Queue& queue, const std
 // An operator may have seen a fault in any of its changes, also in one that has passed its checks.
 SuspectGroups suspects_of_abort(const Facts& facts);
 
-// Report::suspect_groups for these groups of the present version. An operator who resumes a version has decided on
-// its own changes, so only other versions count.
-std::set<std::string> suspects_among(const std::vector<std::string>& names, const Facts& facts);
-
-// Whether the present version has a suspect change that has yet to pass.
+// Whether the present version has a suspect change that has yet to pass. An operator who resumes a version has
+// decided on its own changes, so only other versions count.
 bool awaits_suspect_group(const Facts& facts, const Queue& queue);
 
 }  // namespace hearsay::services::rollout

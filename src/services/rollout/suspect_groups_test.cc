@@ -15,7 +15,8 @@ class RolloutSuspectGroups : public RolloutFleet {
   }
   void carry_change_of(const std::string& version) {
     facts.suspect_groups = group_ids(version, {"db"});
-    facts.members.at("a").report.suspect_groups = suspects_among({"db", "web"}, facts);
+    facts.members.at("a").report.all_groups = {"db", "web"};
+    facts.members.at("a").report.all_groups_of = "new";
     set("abcdef", Phase::passed);
   }
 };

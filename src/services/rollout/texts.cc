@@ -16,6 +16,16 @@ std::size_t bytes_of(const std::vector<std::string>& names) {
   return bytes;
 }
 
+// Reports and records have them as they are.
+bool are_group_names_valid(const std::vector<std::string>& names) {
+  std::size_t bytes = 0;
+  for (const std::string& name : names) {
+    if (name.size() > kRolloutGroupNameBytesMax || name.contains('\n')) return false;
+    bytes += name.size();
+  }
+  return bytes <= kRolloutGroupNamesBytesMax;
+}
+
 }  // namespace
 
 std::optional<Error> fault_of(const StepRollout& step) {
@@ -36,6 +46,9 @@ std::optional<Error> fault_of(const StepRollout& step) {
     return Error{Errc::invalid_argument,
                  "a version can have at most " + std::to_string(kRolloutGroupsMax) + " groups",
                  "roll out the changes in several versions"};
+  if (!are_group_names_valid(step.all_groups))
+    return wrong("a name in `all_groups` has more than 512 bytes or a line break, or all have more than 40 KiB",
+                 "use short names, such as hashes");
   if (step.files && bytes_of(step.files->tagged) + bytes_of(step.files->kept) > RolloutFiles::kBytesMax)
     return wrong("the names of the files have more than 160 KiB", "name only those that are tagged or kept");
   if (step.is_heartbeat &&

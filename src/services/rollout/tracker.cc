@@ -254,7 +254,9 @@ void Tracker::note_duty(const Context& context) {
              is_revision ? encode(facts_.present.plan.value_or(Plan{})) : ""});
   if (duty_ != duty) duty_since_ = next_write_ = now;
   duty_ = duty;
-  if (!has_duty() || now - duty_since_ <= kUnwrittenMax || facts_.shown().halt) return;
+  // Without the record of tried groups, new machines only go on taking turns.
+  const bool is_needed = verdicts_.present.due != Verdict::Due::nothing || verdicts_.late.due == Verdict::Due::halt;
+  if (!is_needed || now - duty_since_ <= kUnwrittenMax || facts_.shown().halt) return;
   Verdict& verdict = facts_.is_present_good() ? verdicts_.late : verdicts_.present;
   verdict.rollout.state = Rollout::State::blocked;
   verdict.rollout.cause = Rollout::Cause::records;

@@ -9,6 +9,7 @@ bool apply_event(Report& report, Event event) {
   const auto phase = phase_after(report.phase, event);
   if (!phase) return false;
   report.phase = *phase;
+  report.awaits_sync = false;
   if (event == Event::turn) ++report.turns;
   if (report.phase == Phase::waiting) report.is_late = report.is_new = false;
   return true;

@@ -277,6 +277,8 @@ Wait wait_in_stage(const JudgedRun& judged, bool is_record_due) {
     if (auto wait = wait_for_hindered_member(judged, name)) return *std::move(wait);
   }
   const StageMembers members = sort_stage_members(judged);
+  if (members.applying.size() == 1 && judged.facts.member(members.applying[0]).report.awaits_sync)
+    return {members.applying[0] + ": " + judged.facts.member(members.applying[0]).report.note};
   if (!members.applying.empty()) return {some_of(members.applying, " is applying it", " are applying it")};
   if (!members.soaking.empty())
     return {some_of(members.soaking, " has applied it, and is being watched",

@@ -61,7 +61,8 @@ Result<void> RolledMachine::save_memory(const std::string& memory) {
   return {};
 }
 
-RolledMachine::Readiness RolledMachine::prepare(const std::string& version, const std::string& good) {
+RolledMachine::Readiness RolledMachine::prepare(const std::string& version, const RolloutTask& task) {
+  const std::string& good = task.good;
   const bool is_excluded = version != good && are_alike(version, good);
   const bool is_late_without_change =
       version == good && version != directory.fallback && are_alike(version, directory.fallback);

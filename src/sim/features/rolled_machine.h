@@ -41,7 +41,7 @@ class RolledMachine final : public services::rollout::Machine {
   bool has_files() const override { return !directory.present.empty(); }
   Result<void> save_memory(const std::string& memory) override;
   void log(const std::string& /*line*/) override {}
-  Readiness prepare(const std::string& version, const std::string& good) override;
+  Readiness prepare(const std::string& version, const RolloutTask& task) override;
   Result<Applied> apply(const std::string& version, bool is_trial) override;
   void maybe_retry() override;
   std::string error() const override;

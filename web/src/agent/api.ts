@@ -1110,9 +1110,12 @@ export interface RolloutTask {
   own_copy?: boolean;
   fallback?: string;
   warning?: string;
+  untried_groups?: string[];
 }
 export interface RolloutValues {
   values: Record<string, KvValue>;
+  untried_groups?: string[];
+  stages?: string;
 }
 export interface RotationStep {
   action: string;

@@ -1,0 +1,91 @@
+"""New machines of a group whose change became good while it had no member, on real agents."""
+import pytest
+
+from support.cluster import wait_until
+from support.fleet import FAILS_IF_BAD, has, rollout, run, seen
+
+
+def put(one, tmp_path, text, flags, status=0):
+    (tmp_path / "file").write_text(text)
+    return run(one, f"file put {tmp_path}/file {flags}", status)
+
+
+def pass_without_group(fleet, tmp_path, text):
+    """Returns the only member. The last good version has this file for role=db."""
+    n1 = fleet.add()
+    put(n1, tmp_path, "1", "--as web/site --wait all")
+    fleet.sync(n1, kind="file", then="true")
+    fleet.settle()
+    assert "try it in turns" in put(n1, tmp_path, text, "--as web/conf --tag role=db")
+    put(n1, tmp_path, "2", "--as web/site --wait applied")
+    return n1
+
+
+def start_machines(fleet, count, **options):
+    machines = [fleet.add("--tag", "role=db") for _ in range(count)]
+    for one in machines:
+        fleet.sync(one, kind="file", **options)
+    return machines
+
+
+def have_file(machines):
+    return [one for one in machines if (one.home / "web/conf").exists()]
+
+
+def have_run_it(machines):
+    return [one for one in machines if (one.home / "seen").exists() and seen(one)]
+
+
+def boot(fleet, one):
+    return fleet.start(one, "file", "sync", one.home / "web", "--prefix", "web/", "--once", "--last-good")
+
+
+def test_a_bad_file_reaches_one_new_machine_and_a_fix_reaches_all(fleet, tmp_path):
+    n1 = pass_without_group(fleet, tmp_path, "bad")
+    put(n1, tmp_path, "3", "--as web/site --wait applied")
+    machines = start_machines(fleet, 3)
+    wait_until("it is halted", lambda: rollout(n1)["state"] == "halted", 90)
+    wait_until("the first has gone back", lambda: not have_file(machines))
+    assert len(have_run_it(machines)) == 1
+    assert "no files" in run(n1, "rollout status web")
+    fleet.sync(other := fleet.add(), kind="file", then="true")
+    wait_until("a machine outside the group gets its files", (other.home / "web/site").exists, 30)
+    put(n1, tmp_path, "fixed", "--as web/conf --tag role=db --wait applied")
+    assert [has(one) for one in machines] == ["fixed"] * 3
+    assert sum("bad" in seen(one) for one in machines) == 1
+
+
+def test_the_other_new_machines_need_no_turn_once_one_has_passed(fleet, tmp_path):
+    n1 = pass_without_group(fleet, tmp_path, "good")
+    held = tmp_path / "held"
+    held.touch()
+    machines = start_machines(fleet, 3, then=f"{FAILS_IF_BAD}; while test -e {held}; do sleep 0.1; done")
+    wait_until("two wait", lambda: sum("waits for a turn" in row["note"] for row in rollout(n1)["members"]) == 2 and have_file(machines), 60)
+    assert len(have_file(machines)) == 1
+    held.unlink()
+    wait_until("all have it", lambda: len(have_file(machines)) == 3, 60)
+    wait_until("that is recorded", lambda: "untried_groups" not in n1.api("GET", "/v1/rollouts/values?prefix=_files/web/&version=good"))
+    later = fleet.add("--tag", "role=db")
+    run(later, "wait")
+    assert "take turns" not in run(later, f"file sync {later.home}/web --prefix web/ --once --last-good")
+    assert has(later) == "good"
+
+
+@pytest.mark.parametrize("text", ["good", "bad"])
+def test_boot_scripts_take_turns_and_their_syncs_continue(fleet, tmp_path, text):
+    n1 = pass_without_group(fleet, tmp_path, text)
+    machines = [fleet.add("--tag", "role=db") for _ in range(2)]
+    scripts = {one.name: boot(fleet, one) for one in machines}
+    (first,) = wait_until("a script ends", lambda: [one for one in machines if scripts[one.name].poll() == 0], 60)
+    (second,) = [one for one in machines if one is not first]
+    wait_until("it is shown", lambda: "its sync has not started yet" in rollout(n1)["reason"])
+    assert have_file(machines) == [first]
+    fleet.sync(first, kind="file")
+    if text == "bad":
+        wait_until("it is halted", lambda: rollout(n1)["state"] == "halted", 90)
+        assert scripts[second.name].poll() is None and not have_file([second])
+        put(n1, tmp_path, "good", "--as web/conf --tag role=db")
+    assert scripts[second.name].wait(90) == 0
+    fleet.sync(second, kind="file")
+    run(n1, "rollout status web --wait")
+    assert [has(one) for one in machines] == ["good", "good"]
