@@ -50,6 +50,7 @@ const std::vector<Key>& keys() {
       plan_row("cluster.without_sync", &ClusterPlan::without_sync, read_count),
       plan_row("cluster.tagged_versions", &ClusterPlan::tagged_versions, read_flag),
       plan_row("cluster.grouped_versions", &ClusterPlan::grouped_versions, read_flag),
+      plan_row("cluster.vacant_groups", &ClusterPlan::vacant_groups, read_flag),
       plan_row("cluster.slow_services", &ClusterPlan::slow_services, read_flag),
       plan_row("cluster.boot_scripts", &ClusterPlan::boot_scripts, read_flag),
       plan_row("cluster.one_deployer", &ClusterPlan::one_deployer, read_flag),

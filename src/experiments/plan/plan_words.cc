@@ -42,6 +42,7 @@ std::string plan_words(const sim::ClusterPlan& plan) {
   if (plan.without_sync > 0) words += " --set cluster.without_sync=" + std::to_string(plan.without_sync);
   if (plan.tagged_versions) words += " --set cluster.tagged_versions=true";
   if (plan.grouped_versions) words += " --set cluster.grouped_versions=true";
+  if (plan.vacant_groups) words += " --set cluster.vacant_groups=true";
   if (plan.slow_services) words += " --set cluster.slow_services=true";
   if (plan.boot_scripts) words += " --set cluster.boot_scripts=true";
   if (plan.one_deployer) words += " --set cluster.one_deployer=true";

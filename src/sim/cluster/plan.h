@@ -51,6 +51,7 @@ struct ClusterPlan {
   std::size_t without_sync = 0;                        // this many nodes take no part in rollouts: n1, n3, ...
   bool tagged_versions = false;   // half of the versions change only a file that n2, n5, ... do not get
   bool grouped_versions = false;  // the others also change a file that only some nodes get
+  bool vacant_groups = false;     // ... and those are only nodes that join later
   bool slow_services = false;     // after a machine's start, its service may be unhealthy for longer than a soak
   bool boot_scripts = false;      // machines with files run `--once --last-good` before their sync
   bool one_deployer = false;      // with limited roles: only the first node may write versions and their records

@@ -38,7 +38,7 @@ void RolledMachine::run_boot_script() {
   const std::string good = values ? rollout::version_of(*values) : "";
   const rollout::BootCourse course = rollout::boot_course(directory.memory, kRolledPrefix, good);
   if (course == rollout::BootCourse::keep) keep_as_fallback();
-  if (course != rollout::BootCourse::go_back) return;
+  if (course != rollout::BootCourse::go_back && course != rollout::BootCourse::start_again) return;
   go_back();
   static_cast<void>(save_memory(rollout::memory_after_going_back(directory.memory)));
 }
@@ -63,6 +63,7 @@ Result<void> RolledMachine::save_memory(const std::string& memory) {
 
 RolledMachine::Readiness RolledMachine::prepare(const std::string& version, const RolloutTask& task) {
   const std::string& good = task.good;
+  has_good_version_ = !good.empty();
   const bool is_excluded = version != good && are_alike(version, good);
   const bool is_late_without_change =
       version == good && version != directory.fallback && are_alike(version, directory.fallback);
@@ -74,17 +75,20 @@ RolledMachine::Readiness RolledMachine::prepare(const std::string& version, cons
   Readiness readiness{.is_excluded = is_excluded};
   if (!versions_.contains(version)) return readiness;
   const RolledVersion& rolled = versions_.at(version);
-  if (rolled.group == 0 && rolled.base == nullptr) return readiness;
-  // A file for the tagged machines has a group, too. Others may take part if the writer lacked a change for them.
-  readiness.all_groups = {rolled.file_of_group()};
-  if (rolled.base != nullptr ? rolled.is_for(place_) : rolled.is_in_group(place_))
-    readiness.groups = readiness.all_groups;
+  const std::string& file = rolled.file_of_group();
+  const bool is_change = version == good || !versions_.contains(good) || versions_.at(good).file_of_group() != file;
+  if (!rolled.has_group() || !(is_change || std::ranges::contains(task.untried_groups, file))) return readiness;
+  // Others than the tagged machines may take part if the writer lacked a change for them.
+  readiness.all_groups = {file};
+  if (rolled.is_in_group(place_)) readiness.groups = readiness.all_groups;
   return readiness;
 }
 
-Result<RolledMachine::Applied> RolledMachine::apply(const std::string& version, bool /*is_trial*/) {
+Result<RolledMachine::Applied> RolledMachine::apply(const std::string& version, bool is_trial) {
   if (!agents_.node(place_).read(ReadRolloutVersion{kRolledPrefix, version}))
     return fail(Errc::not_found, "its agent lacks the version");
+  if (is_trial && has_good_version_ && !has_files() && !has_fallback() && !is_disk_full())
+    directory.fallback = services::rollout::kEmptyVersion;
   if (!is_disk_full() || are_alike(version, directory.present)) return run(version);
   unwritten_ = version;
   return Applied::unchanged;
@@ -101,6 +105,7 @@ std::string RolledMachine::error() const {
 }
 
 RolledMachine::Applied RolledMachine::run(const std::string& version) {
+  using services::rollout::kEmptyVersion;
   using services::rollout::kLocalVersion;
   unwritten_.clear();
   if (directory.present == version && is_running) return Applied::unchanged;
@@ -114,10 +119,10 @@ RolledMachine::Applied RolledMachine::run(const std::string& version) {
   is_running = true;
   if (!has_the_files) since_ = agents_.cluster().elapsed();
   agents_.say(place_, "applies: " + versions_.at(version).value);
-  const auto before = !has_fallback()                       ? FilesBefore::none
-                      : directory.fallback == kLocalVersion ? FilesBefore::own
-                                                            : FilesBefore::version;
-  promises_.on_runs(place_, version == kLocalVersion ? "" : version, before);
+  const auto before = !has_fallback() || directory.fallback == kEmptyVersion ? FilesBefore::none
+                      : directory.fallback == kLocalVersion                  ? FilesBefore::own
+                                                                             : FilesBefore::version;
+  promises_.on_runs(place_, version == kLocalVersion || version == kEmptyVersion ? "" : version, before);
   if (flaw() == RolledVersion::Flaw::kills_machine &&
       agents_.clock() < versions_.at(version).files_at(place_).deadly_until)
     agents_.later(place_, {}, [this] { agents_.kill_machine(place_); });

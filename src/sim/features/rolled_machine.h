@@ -29,6 +29,7 @@ class RolledMachine final : public services::rollout::Machine {
   bool is_running = false;         // its program
   bool is_barred = false;          // its agent has refused its last step, for lack of the permission
   bool hangs_when_broken = false;  // so its check fails only at the timeout
+  bool is_boot_script = false;     // `sync` is that, and ends when it has the first files
   Duration booted_at{};            // its service is unhealthy until then
   std::optional<services::rollout::Follower> sync;
   Rollout status;  // that its agent has last shown
@@ -61,6 +62,7 @@ class RolledMachine final : public services::rollout::Machine {
   const std::map<std::string, RolledVersion>& versions_;
   RolloutPromises& promises_;
   Duration since_{};
+  bool has_good_version_ = false;
   std::string excluded_from_;  // a version that changed nothing here when it was rolled out
   std::string unwritten_;      // a version for which the disk had no room
 };

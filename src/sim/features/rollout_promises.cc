@@ -21,6 +21,8 @@ void RolloutPromises::note_soaked_machines() {
     // A machine's clock may run fast by a tenth.
     if (agents_.cluster().elapsed() - machine.since < agents_.plan().rollout_soak * 9 / 10) continue;
     History& history = histories_[machine.version];
+    if (const RolledVersion& rolled = versions_.at(machine.version); rolled.is_in_group(place))
+      tried_files_.insert(rolled.file_of_group());
     if (machine.turn == MachineLog::Turn::resumed) history.staged.proven.insert(place);
     for (Group* group : {&history.staged, &history.late}) {
       if (group->exposed.erase(place) > 0 || history.at_once.contains(place)) group->proven.insert(place);
@@ -58,8 +60,7 @@ void RolloutPromises::on_runs(Place place, const std::string& version, FilesBefo
   note_soaked_machines();
   MachineLog& machine = machines_[place];
   if (!machine.version.empty() && versions_.at(machine.version).flaw_at(place) == RolledVersion::Flaw::none) {
-    histories_[machine.version].staged.exposed.erase(place);
-    histories_[machine.version].late.exposed.erase(place);
+    for (Group* group : histories_[machine.version].groups()) group->exposed.erase(place);
   }
   machine.version = version;
   machine.was_barred_in_turn = false;
@@ -75,12 +76,14 @@ void RolloutPromises::on_runs(Place place, const std::string& version, FilesBefo
     history.is_first = true;
   const bool is_again = !history.ran.insert(place).second;
   if (history.is_first && is_new) history.at_once.insert(place);
+  if (history.is_first) tried_files_.insert(versions_.at(version).file_of_group());
   if (history.at_once.contains(place)) return;
   const bool is_good = machine.printed_good.contains(version);
+  if (is_good) check_untried_file(place, version);
   Group& group = is_good ? history.late : history.staged;
   if (versions_.at(version).flaw_at(place) == RolledVersion::Flaw::none && is_good && (is_again || had_none))
     group.proven.insert(place);
-  // Going back takes no turn, and neither do the first files of a machine.
+  // Going back takes no turn, and neither do the first files of a machine once they have worked elsewhere.
   if (is_good && (is_again || had_none)) return;
   if (history.staged.proven.contains(place)) return;
   group.exposed.insert(place);
@@ -95,24 +98,36 @@ void RolloutPromises::on_unaffected(Place place, const std::string& version) {
   histories_[version].ran.insert(place);
 }
 
+void RolloutPromises::check_limit(Place place, const std::string& version, const Group& group, std::size_t allowed,
+                                  const char* promise) {
+  if (group.exposed.size() <= allowed) return;
+  std::vector<std::string> names;
+  for (const Place exposed : group.exposed) names.push_back(name_of(exposed));
+  agents_.found(place, promise,
+                base::listed(names) + " have had \"" + versions_.at(version).value + "\", and it has worked on " +
+                    std::to_string(group.proven.size()));
+}
+
+void RolloutPromises::check_untried_file(Place place, const std::string& version) {
+  const RolledVersion& rolled = versions_.at(version);
+  if (!rolled.is_in_group(place) || tried_files_.contains(rolled.file_of_group())) return;
+  Group& group = histories_[version].first_in_group;
+  group.exposed.insert(place);
+  check_limit(place, version, group, 1, "new machines take turns with a change that no member has tried");
+}
+
 void RolloutPromises::check_turn(Place place, const std::string& version) {
   const History& history = histories_[version];
   const Group& group = machines_[place].printed_good.contains(version) ? history.late : history.staged;
   const RolledVersion& rolled = versions_.at(version);
-  const auto check_limit = [&](const Group& machines, std::size_t allowed, const char* promise) {
-    if (machines.exposed.size() <= allowed) return;
-    std::vector<std::string> names;
-    for (const Place exposed : machines.exposed) names.push_back(name_of(exposed));
-    agents_.found(place, promise,
-                  base::listed(names) + " have had \"" + rolled.value + "\", and it has worked on " +
-                      std::to_string(machines.proven.size()));
-  };
   const std::size_t allowed = group.proven.empty() ? 1 : group.proven.size() < 3 ? 2 : SIZE_MAX;
-  check_limit(group, allowed, "a version stays in its stage until it has passed there");
+  check_limit(place, version, group, allowed, "a version stays in its stage until it has passed there");
+  const bool is_file_unchanged = rolled.good_before != nullptr && tried_files_.contains(rolled.file_of_group());
   Group with_file = group;
   for (std::set<Place>* places : {&with_file.exposed, &with_file.proven})
     std::erase_if(*places, [&](Place other) { return !rolled.is_in_group(other); });
-  if (with_file.proven.empty()) check_limit(with_file, 1, "a change for some members has a first stage among them");
+  if (with_file.proven.empty() && !is_file_unchanged)
+    check_limit(place, version, with_file, 1, "a change for some members has a first stage among them");
 }
 
 void RolloutPromises::on_started(Place place) { machines_[place].up_since = agents_.clock(); }
@@ -120,9 +135,7 @@ void RolloutPromises::on_started(Place place) { machines_[place].up_since = agen
 // A machine that is shut down during its turn has found nothing, so the next one takes its place.
 void RolloutPromises::on_shutdown(Place place) {
   note_soaked_machines();
-  History& history = histories_[machines_[place].version];
-  history.staged.exposed.erase(place);
-  history.late.exposed.erase(place);
+  for (Group* group : histories_[machines_[place].version].groups()) group->exposed.erase(place);
 }
 
 void RolloutPromises::on_barred(Place place) {
@@ -156,7 +169,7 @@ void RolloutPromises::on_allowed_again(Place place) {
 void RolloutPromises::on_order(const std::string& version) {
   History& history = histories_[version];
   history.has_orders = true;
-  for (Group* group : {&history.staged, &history.late})
+  for (Group* group : history.groups())
     std::erase_if(group->exposed,
                   [&](Place place) { return versions_.at(version).flaw_at(place) != RolledVersion::Flaw::none; });
 }

@@ -2,6 +2,7 @@
 // which machine ran which, what happened to the machines, and what `hearsay rollout status` printed.
 #pragma once
 
+#include <array>
 #include <map>
 #include <set>
 #include <string>
@@ -30,9 +31,15 @@ struct RolledVersion {
   // Not null: it has the group's file of that version, whose flaw is in that file, and which its writer saw halted
   // by a member of the group.
   const RolledVersion* halted_before = nullptr;
+  // Not null: it has the group's file of that version, which its writer saw as the last good one.
+  const RolledVersion* good_before = nullptr;
 
-  bool is_in_group(Place place) const { return (group >> place % 64 & 1) != 0; }
-  const std::string& file_of_group() const { return halted_before ? halted_before->file_of_group() : value; }
+  bool has_group() const { return base != nullptr || group != 0; }
+  bool is_in_group(Place place) const { return base != nullptr ? is_for(place) : (group >> place % 64 & 1) != 0; }
+  const std::string& file_of_group() const {
+    const RolledVersion* before = halted_before != nullptr ? halted_before : good_before;
+    return before != nullptr ? before->file_of_group() : value;
+  }
   bool is_for(Place place) const { return base == nullptr || place % 3 != 2; }
   // The version whose files this machine has with it.
   const RolledVersion& files_at(Place place) const { return is_for(place) ? *this : base->files_at(place); }
@@ -76,6 +83,9 @@ class RolloutPromises {
   struct History {
     Group staged{};
     Group late{};
+    // Those of its group that have taken it as the last good version, before the group's file had worked anywhere.
+    Group first_in_group{};
+    std::array<Group*, 3> groups() { return {&staged, &late, &first_in_group}; }
     std::set<Place> ran{};
     Duration written_at{};
     bool is_done = false;
@@ -100,6 +110,9 @@ class RolloutPromises {
   void note_soaked_machines();
   // Whether all machines that it could meet have lost their disks. Nothing tells them from a new cluster.
   bool has_cluster_begun_again(Place observer) const;
+  void check_limit(Place place, const std::string& version, const Group& group, std::size_t allowed,
+                   const char* promise);
+  void check_untried_file(Place place, const std::string& version);
   void check_turn(Place place, const std::string& version);
   void check_stage(Place place, const Rollout& rollout);
   void check_halt(Place place, const Rollout& rollout);
@@ -111,6 +124,7 @@ class RolloutPromises {
   const std::map<std::string, RolledVersion>& versions_;
   std::map<std::string, History> histories_;
   std::map<Place, MachineLog> machines_;
+  std::set<std::string> tried_files_;  // of groups; each has worked on a member, or was in a first version
 };
 
 // Whether members only come, leave and shut down in this plan.

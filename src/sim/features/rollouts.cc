@@ -16,6 +16,7 @@ namespace hearsay::sim {
 namespace {
 
 using Flaw = RolledVersion::Flaw;
+using services::rollout::kEmptyVersion;
 using services::rollout::kLocalVersion;
 
 constexpr Duration kStepPause = std::chrono::milliseconds(500);
@@ -33,8 +34,10 @@ RolledVersion pick_initial_version(base::Rng rng) {
 }
 
 // Half of the flaws are in the file that only the group gets.
-void add_group(RolledVersion& version, base::Rng& rng) {
+void add_group(RolledVersion& version, const ClusterPlan& plan, base::Rng& rng) {
   version.group = rng.next();
+  if (plan.vacant_groups && plan.nodes < 64)
+    version.group = (version.group | rng.next()) >> plan.nodes << plan.nodes;
   version.value += " with a group";
   if (rng.chance(0.5)) version.victims &= version.group;
 }
@@ -47,6 +50,15 @@ RolledVersion with_file_of_group(const RolledVersion& halted) {
   return version;
 }
 
+// The same, but nobody knows yet whether the file is bad.
+RolledVersion with_file_of_good_version(const RolledVersion& good) {
+  RolledVersion version = good;
+  version.value = "again " + good.value + ",";
+  version.halted_before = nullptr;
+  version.good_before = &good;
+  return version;
+}
+
 class StagedVersions final : public Feature {
  public:
   using Feature::Feature;
@@ -56,6 +68,7 @@ class StagedVersions final : public Feature {
     if (versions_.empty()) {
       write(place, pick_initial_version(rng_.fork("version")));
       versions_.emplace(kLocalVersion, RolledVersion{"its own files"});
+      versions_.emplace(kEmptyVersion, RolledVersion{"no files"});
     }
     const auto [entry, is_new] = machines_.try_emplace(place, agents_, place, versions_, promises_);
     RolledMachine& machine = entry->second;
@@ -68,10 +81,10 @@ class StagedVersions final : public Feature {
     if (agents_.plan().slow_services) machine.booted_at = agents_.cluster().elapsed() + boot_rng_.within(kBootMax);
     if (is_new && may_have_own_files_ && rng_.chance(0.5)) machine.directory.present = kLocalVersion;
     if (agents_.plan().boot_scripts) machine.run_boot_script();
-    machine.sync.emplace(machine, StepRollout{.prefix = kRolledPrefix,
-                                              .stages = kRolloutStages,
-                                              .soak = agents_.plan().rollout_soak,
-                                              .memory = machine.directory.memory});
+    const bool has_no_files = !machine.has_files() || machine.directory.present == kEmptyVersion;
+    machine.is_boot_script = agents_.plan().boot_scripts && agents_.plan().vacant_groups &&
+                             place >= agents_.plan().nodes && has_no_files;
+    start_sync(machine);
     promises_.on_started(place);
     step(place);
   }
@@ -89,8 +102,9 @@ class StagedVersions final : public Feature {
     }
     auto& sync = machines_.at(place).sync;
     if (!is_set_up(place)) sync.reset();  // it has never run, so it saves nothing
+    const bool awaits_sync = std::exchange(machines_.at(place).is_boot_script, false);
+    if (sync || awaits_sync) promises_.on_shutdown(place);
     if (!sync) return;
-    promises_.on_shutdown(place);
     const StepRollout last = sync->last_step();
     if (place % 2 == 0) agents_.ask(place, last);
     sync->finish();
@@ -126,7 +140,9 @@ class StagedVersions final : public Feature {
     }
     if (agents_.plan().tagged_versions && rng.chance(0.5)) version.base = present_version(fault.place);
     if (version.base != nullptr) version.value += " for tagged";
-    if (agents_.plan().grouped_versions && version.base == nullptr) add_group(version, rng);
+    if (agents_.plan().grouped_versions && version.base == nullptr) add_group(version, agents_.plan(), rng);
+    if (const RolledVersion* good = good_version_with_group(fault.place); good != nullptr && rng.chance(0.5))
+      version = with_file_of_good_version(*good);
     if (const RolledVersion* halted = version_halted_by_its_group(fault.place); halted != nullptr)
       version = with_file_of_group(*halted);
     version.value += " " + std::to_string(versions_.size() - 1);
@@ -230,6 +246,15 @@ class StagedVersions final : public Feature {
     return entry ? &versions_.at(id_of_value(entry->value)) : nullptr;
   }
 
+  // Null: the present version on this node is no such one, or the plan has no use for it.
+  const RolledVersion* good_version_with_group(Place place) const {
+    const auto found = machines_.find(place);
+    if (!agents_.plan().vacant_groups || found == machines_.end()) return nullptr;
+    const RolledVersion* present = present_version(place);
+    const bool is_good = present != nullptr && id_of_value(present->value) == found->second.status.good;
+    return is_good && present->group != 0 ? present : nullptr;
+  }
+
   // Null: this node shows no such halt.
   const RolledVersion* version_halted_by_its_group(Place place) const {
     const auto found = machines_.find(place);
@@ -239,6 +264,7 @@ class StagedVersions final : public Feature {
     const auto halted = versions_.find(status.version);
     if (halted == versions_.end() || &halted->second != present_version(place)) return nullptr;
     const RolledVersion& version = halted->second;
+    if (version.good_before != nullptr) return nullptr;  // its file was no change
     const auto has_halted_it = [&](const auto& entry) {
       return version.is_in_group(entry.first) && status.reason.starts_with(name_of(entry.first) + ": ");
     };
@@ -281,6 +307,25 @@ class StagedVersions final : public Feature {
     agents_.later(place, kStepPause, [this, place] { watch(place); });
   }
 
+  void start_sync(RolledMachine& machine) {
+    machine.sync.emplace(machine, StepRollout{.prefix = kRolledPrefix,
+                                              .stages = kRolloutStages,
+                                              .soak = agents_.plan().rollout_soak,
+                                              .memory = machine.directory.memory});
+  }
+
+  void end_boot_script(Place place) {
+    RolledMachine& machine = machines_.at(place);
+    agents_.say(place, "has run its boot script");
+    agents_.ask(place, machine.sync->hand_over());
+    machine.sync.reset();
+    agents_.later(place, boot_rng_.within(kSetUpMax), [this, place, &machine] {
+      if (!std::exchange(machine.is_boot_script, false)) return;  // it is shutting down
+      start_sync(machine);
+      step(place);
+    });
+  }
+
   void step(Place place) {
     RolledMachine& machine = machines_.at(place);
     if (!machine.sync) return;
@@ -303,6 +348,7 @@ class StagedVersions final : public Feature {
         const RolloutTask task = answer_in<StepRollout>(done.answer);
         promises_.on_told_good(place, task.good);
         static_cast<void>(machine.sync->on_task(now, task));  // it tries again with the next step
+        if (machine.is_boot_script && machine.sync->has_fetched()) return end_boot_script(place);
       }
       agents_.later(place, kStepPause, [this, place] { step(place); });
     });

@@ -169,6 +169,26 @@ ClusterPlan with_ending_group(base::Rng rng, ClusterPlan plan) {
   return plan;
 }
 
+ClusterPlan with_vacant_groups(base::Rng rng, ClusterPlan plan) {
+  using What = Fault::What;
+  plan.grouped_versions = plan.vacant_groups = true;
+  plan.faults.push_back({.what = What::rollout, .at = any_of(rng, seconds(5), seconds(10))});
+  const Duration scale_out = any_of(rng, seconds(25), seconds(60));
+  plan.faults.push_back({.what = What::join_storm, .at = scale_out, .count = 2 + rng.bounded(4)});
+  if (rng.chance(0.5))
+    plan.faults.push_back({.what = What::rollout, .at = scale_out + any_of(rng, -seconds(15), seconds(15))});
+  // It is the first by its name, so it is likely to have the first turn.
+  if (rng.chance(0.4)) {
+    static constexpr What kEnds[] = {What::stop, What::leave, What::restart};
+    Fault end{.what = kEnds[rng.bounded(std::size(kEnds))],
+              .at = scale_out + any_of(rng, seconds(1), seconds(10)),
+              .place = plan.nodes};
+    if (end.what != What::leave) end.lasts = any_of(rng, seconds(1), seconds(30));
+    plan.faults.push_back(end);
+  }
+  return with_autoscaled_fleet(rng.fork("fleet"), std::move(plan));
+}
+
 ClusterPlan with_early_verdicts(ClusterPlan plan) {
   base::Rng rng = base::Rng(plan.seed).fork("pause");
   const Duration pause = seconds(2 + rng.bounded(5));

@@ -21,6 +21,8 @@ ClusterPlan with_rack_restarting_in_turn(base::Rng rng, ClusterPlan plan);
 ClusterPlan with_autoscaled_fleet(base::Rng rng, ClusterPlan plan);
 // A version with a file for a group is written. Then all but one or two machines end, and another file is written.
 ClusterPlan with_ending_group(base::Rng rng, ClusterPlan plan);
+// The same as with_autoscaled_fleet(), but the files of groups are only for machines that come later.
+ClusterPlan with_vacant_groups(base::Rng rng, ClusterPlan plan);
 // In half of the plans, a member that has shut down is declared failed within seconds. Real soaks outlast the usual
 // 30 s, but the simulated ones do not.
 ClusterPlan with_early_verdicts(ClusterPlan plan);

@@ -360,6 +360,10 @@ ClusterPlan rollout_swarm_plan(std::uint64_t seed) {
     ClusterPlan plan = plan_of_agents(seed, rng);
     return with_early_verdicts(with_ending_group(rng, std::move(plan)));
   }
+  if (base::Rng rng = base::Rng(seed).fork("vacant groups"); rng.chance(0.1)) {
+    ClusterPlan plan = plan_of_agents(seed, rng);
+    return with_slow_services(with_early_verdicts(with_vacant_groups(rng, std::move(plan))));
+  }
   return with_groups(with_slow_services(with_early_verdicts(with_final_shutdowns(returning_fleet_plan(seed)))));
 }
 
