@@ -338,6 +338,7 @@ bool DirSync::update(bool is_due) {
   // that.
   if (files.empty()) {
     done_well();
+    if (dir_.has_fallback() && dir_.present_files().empty()) return false;  // a rollback has emptied it
     return print_message("there is no " + kind_.entry + " below \"" + options_.prefix + "\", so " + dir_.path() +
                          " stays as it is; if it shall be empty, end this and delete it");
   }

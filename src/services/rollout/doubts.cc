@@ -17,7 +17,15 @@ void add_unrecorded_failure(Report& doubts, const Facts& facts, const Verdicts& 
   if (!verdict.has_unrecorded_failure()) return;
   doubts.lost = verdict.failure.member;
   doubts.failure = verdict.failure.failure;
+  doubts.failed_in_stage = verdict.failure.stage;
   doubts.lost_in = (is_late ? facts.good : facts.present).trial();
+}
+
+Report only_failure_of(const Report& doubts) {
+  return {.lost = doubts.lost,
+          .failure = doubts.failure,
+          .lost_in = doubts.lost_in,
+          .failed_in_stage = doubts.failed_in_stage};
 }
 
 }  // namespace
@@ -27,8 +35,8 @@ void Doubts::read(const component::Context& context, Facts& facts) {
   facts.unconfirmed_failure.clear();
   // Whoever has told of it may restart and forget it. A member with a sync keeps it in its report in the same way.
   const std::string& self = context.config.name;
-  if (!failure_.failure.empty() && permission_of(context, self, facts.prefix) == Permission::allowed)
-    facts.bystander_doubts[self] = failure_;
+  if (!published_.failure.empty() && permission_of(context, self, facts.prefix) == Permission::allowed)
+    facts.bystander_doubts[self] = only_failure_of(published_);
   if (!std::exchange(may_exist_, false)) return;
   const ReadStates question{{doubts_key(facts.prefix)}};
   for (const NodeState& state : answer_in<ReadStates>(services_->read(question, context.now.steady))) {
@@ -53,13 +61,11 @@ void Doubts::publish(component::Context& context, const Facts& facts, const Verd
   if (due_for >= kRecordsWait || std::ranges::any_of(facts.bystander_doubts, names_failure))
     add_unrecorded_failure(doubts, facts, verdicts);
   const bool has_sync = facts.member(context.config.name).is_reporting;
-  failure_ =
-      has_sync ? Report{} : Report{.lost = doubts.lost, .failure = doubts.failure, .lost_in = doubts.lost_in};
-  const bool has_doubts = !has_sync && !facts.present.version.empty() && doubts != Report{};
-  const std::string text = has_doubts ? encode(doubts) : "";
-  if (text == published_) return;
-  published_ = text;
-  const StateWrite write{doubts_key(facts.prefix), has_doubts ? std::optional(text) : std::nullopt};
+  if (has_sync || facts.present.version.empty()) doubts = {};
+  if (doubts == published_) return;
+  published_ = std::move(doubts);
+  const StateWrite write{doubts_key(facts.prefix),
+                         are_published() ? std::optional(encode(published_)) : std::nullopt};
   services_->on_command(context, Ask(CommandId{}, WriteState{{write}, true, true}));
 }
 

@@ -22,12 +22,11 @@ class Doubts {
   // Publishes this node's doubts if they have changed, and withdraws them when it has none.
   // `due_for`: how long the record that the verdicts call for has been missing.
   void publish(component::Context& context, const Facts& facts, const Verdicts& verdicts, Duration due_for);
-  bool are_published() const { return !published_.empty(); }
+  bool are_published() const { return published_ != Report{}; }
 
  private:
   ServiceRegistry* services_;
-  std::string published_;
-  Report failure_;         // the part of that which tells of a failure
+  Report published_;
   bool may_exist_ = true;  // false saves a look at all members
 };
 

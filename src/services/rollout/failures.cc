@@ -50,15 +50,19 @@ End halt_by(const JudgedRun& judged, const std::string& name, std::string text) 
 std::optional<End> find_failure_passed_on(const JudgedRun& judged, const Report& witness) {
   if (witness.witnessed_trial() != judged.trial || witness.failure.empty() || judged.is_skipped(witness.lost))
     return std::nullopt;
-  return halt_by(judged, witness.lost, witness.failure);
+  End halt = halt_by(judged, witness.lost, witness.failure);
+  // This node may have no report of the member that has failed.
+  if (witness.failed_in_stage != 0) halt.stage = witness.failed_in_stage;
+  return halt;
 }
 
 // Of a trial that the member's phase no longer shows.
 std::optional<End> find_past_failure(const JudgedRun& judged, const std::string& name, const Participant& member) {
   const Report& report = member.report;
   const std::string& trial = judged.trial;
-  if (report.unknown_trial == trial) return halt_by(judged, name, name + ": " + report.unknown_failure);
-  if (report.halted_trial == trial) return halt_by(judged, name, name + ": " + report.halted_failure);
+  for (const PastFailure* past : {&report.unknown, &report.halted}) {
+    if (past->trial == trial) return halt_by(judged, name, name + ": " + past->failure);
+  }
   if (member.barred_word.failed_in == trial && (!judged.is_late || report.is_late))
     return halt_by(judged, name, name + ": " + member.barred_word.note);
   if (member.wiped_in == trial && (!judged.is_late || member.was_wiped_in_late_turn))

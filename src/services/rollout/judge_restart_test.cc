@@ -64,6 +64,8 @@ TEST_F(RolloutAfterRestart, an_agent_without_a_sync_can_be_the_last_witness_of_a
   doubts = {.lost = "a", .failure = "a: it does not start", .lost_in = "another trial"};
   EXPECT_NE(verdict().due, Verdict::Due::halt);
   doubts.lost_in = facts.present.trial();
+  doubts.failed_in_stage = 2;
+  EXPECT_EQ(verdict().failure.stage, 2u) << "the plan has it in the first";
   ASSERT_EQ(verdict().due, Verdict::Due::halt);
   EXPECT_EQ(verdict().failure.member, "a");
   facts.present.orders.skipped = {"a"};

@@ -30,7 +30,7 @@ MemberState reported_state(const Facts& facts, const Participant& member, bool i
       break;
   }
   const Report& report = member.report;
-  if (report.halted_trial == facts.shown().trial()) return MemberState::failed;
+  if (report.halted.trial == facts.shown().trial()) return MemberState::failed;
   if (!is_for_all || is_behind(report, facts)) return MemberState::waiting;
   if (report.has == facts.present.version) return MemberState::passed;
   if (cannot_take_good(member, facts)) return MemberState::failed;
@@ -59,7 +59,7 @@ std::string note_of(const Facts& facts, const Participant& member) {
     return "its permission has just returned, and its sync has not reported since" + failure;
   if (member.has_departed()) return "it has left or shut down" + failure;
   if (report.is_stopped) return "its sync does not run" + failure;
-  if (!has_failed && report.halted_trial == run.trial()) return report.halted_failure;
+  if (!has_failed && report.halted.trial == run.trial()) return report.halted.failure;
   if (!has_failed && member.phase_in(facts.good.trial()) == Phase::failed)
     return "it has failed with the last good version: " + report.note;
   // That version is over, but the member has not heard of it yet.

@@ -11,7 +11,7 @@ void OwnEnds::on_refused_step(Time now, const StepRollout& step) {
   const Report saved = decode<Report>(step.memory);
   if (saved.prefix != step.prefix || saved.started == 0) return;
   if (!step.is_heartbeat) note_doubt(step, saved);
-  const bool has_failure = !saved.halted_trial.empty() || !saved.unknown_trial.empty();
+  const bool has_failure = !saved.halted.trial.empty() || !saved.unknown.trial.empty();
   const bool is_orderly = has_left_trial_by_itself(saved) && !has_failure;
   if (is_orderly && runs_.size() < kRolloutsMax) runs_.try_emplace(step.prefix, saved.started, now);
 }

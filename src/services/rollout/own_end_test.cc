@@ -49,9 +49,9 @@ TEST_F(EndOfBarredMember, is_told_by_a_restarted_agent_only_if_the_sync_has_left
   saved.is_edited = true;
   for (const Phase phase : {Phase::announced, Phase::applying, Phase::soaking, Phase::passed, Phase::failed})
     EXPECT_FALSE(is_told_after(in_phase(phase))) << name_of(phase);
-  saved.halted_trial = "run.0";
+  saved.halted.trial = "run.0";
   EXPECT_FALSE(is_told_after(saved));
-  saved.halted_trial.clear();
+  saved.halted.trial.clear();
   EXPECT_TRUE(is_told_after(saved));
 }
 

@@ -44,6 +44,14 @@ inline constexpr const char* kRestoringRecord = "restoring";
 // Without the output of the check, which may change with every run, and would be gossiped each time.
 inline constexpr const char* kStillUnhealthy = "it has gone back, but its service is not healthy";
 
+// Of a trial that a report's phase no longer shows.
+struct PastFailure {
+  std::string trial{};  // empty: there is none
+  std::string failure{};
+  std::uint32_t stage = 0;
+  bool operator==(const PastFailure&) const = default;
+};
+
 // What a member that takes part publishes, and what its sync saves.
 struct Report {
   std::string prefix{};
@@ -90,14 +98,10 @@ struct Report {
   bool is_edited = false;   // only in the saved text: the sync has changed it without its agent
 
   // A trial that has failed here, and that its agent did not know after a restart. The store may only be behind.
-  std::string unknown_trial{};
-  std::string unknown_failure{};
-  std::uint32_t unknown_stage = 0;
+  PastFailure unknown{};
   // A trial that has failed here, while `trial` is that of the other version, the present or the last good one.
   // Others may get this report, and never the record of the halt.
-  std::string halted_trial{};
-  std::string halted_failure{};
-  std::uint32_t halted_stage = 0;
+  PastFailure halted{};
 
   // What it has seen of the others.
   bool is_isolated = false;              // see Facts::knows_fleet
@@ -109,6 +113,7 @@ struct Report {
   std::string lost{};                    // a member that went down during a trial, or has failed
   std::string failure{};                 // what that one has reported, until the halt is recorded
   std::string lost_in{};                 // the trial of both, unless that is `trial`
+  std::uint32_t failed_in_stage = 0;     // goes with `failure`
   std::vector<std::string> confirms{};   // Verdict::stage_id and announcements
   std::string begun_trial{};             // the present one, while it sees a member that has begun
   std::vector<std::string> witnessed{};  // as the witness of that trial: those that have begun, and not passed yet
@@ -120,7 +125,7 @@ struct Report {
   // none.
   std::uint32_t stage_in(const std::string& that) const {
     if (that == trial && stage != 0) return stage;
-    return that == halted_trial ? halted_stage : that == unknown_trial ? unknown_stage : 0;
+    return that == halted.trial ? halted.stage : that == unknown.trial ? unknown.stage : 0;
   }
   // It has other files than those of its trial.
   bool can_go_back() const { return !is_new || fallback == kLocalVersion; }
@@ -164,12 +169,12 @@ struct Report {
     field("repeats", repeats);
     field("refused", is_refused);
     field("edited", is_edited);
-    field("unknown_trial", unknown_trial);
-    field("unknown_failure", unknown_failure);
-    field("unknown_stage", unknown_stage);
-    field("halted_trial", halted_trial);
-    field("halted_failure", halted_failure);
-    field("halted_stage", halted_stage);
+    field("unknown_trial", unknown.trial);
+    field("unknown_failure", unknown.failure);
+    field("unknown_stage", unknown.stage);
+    field("halted_trial", halted.trial);
+    field("halted_failure", halted.failure);
+    field("halted_stage", halted.stage);
     field("isolated", is_isolated);
     field("lacks_list", lacks_list);
     field("misses_members", misses_members);
@@ -179,6 +184,7 @@ struct Report {
     field("lost", lost);
     field("failure", failure);
     field("lost_in", lost_in);
+    field("failed_in_stage", failed_in_stage);
     field("confirms", confirms);
     field("begun_trial", begun_trial);
     field("witnessed", witnessed);

@@ -28,19 +28,21 @@ bool is_late_turn_without_change(const Report& report, const StepRollout& step,
 
 // It matters for as long as its halt does: until an operator resumes the version, or another one replaces it.
 void forget_outdated_failure(Report& report, const Facts& facts) {
-  if (report.halted_trial == facts.present.trial() || report.halted_trial == facts.good.trial()) return;
-  report.halted_trial = report.halted_failure = "";
-  report.halted_stage = 0;
+  if (report.halted.trial == facts.present.trial() || report.halted.trial == facts.good.trial()) return;
+  report.halted = {};
 }
 
 // The operator may have to skip them on another agent, which has the permission but has never seen them.
 std::vector<std::string> missed_participants_to_report(const Facts& facts, const Verdict& present) {
   std::vector<std::string> names;
-  if (!facts.misses_members && !present.lacks_share) return names;
-  for (const std::string& name : facts.misses_members ? facts.missed : present.queue.counted) {
-    const bool is_missed = facts.former.contains(name) && (facts.misses_members || !facts.member(name).may_be_up());
-    if (is_missed && names.size() < kMissingReportedMax) names.push_back(name);
+  if (facts.misses_members) {
+    names = facts.missed;
+  } else if (present.lacks_share) {
+    names = present.queue.counted;
+    std::erase_if(names, [&](const std::string& name) { return facts.member(name).may_be_up(); });
   }
+  std::erase_if(names, [&](const std::string& name) { return !facts.former.contains(name); });
+  names.resize(std::min(names.size(), kMissingReportedMax));
   return names;
 }
 
@@ -135,7 +137,7 @@ void Session::on_silence(const std::string& good) {
 bool Session::can_vouch_for_end(const Facts& facts) const {
   if (report_.phase == Phase::failed || has_crashed_after_passing_) return false;
   // The receivers may still see it in the trial that has failed, unless it has announced another one since.
-  const bool has_failed_before = report_.halted_trial == facts.present.trial() || !report_.unknown_trial.empty();
+  const bool has_failed_before = report_.halted.trial == facts.present.trial() || !report_.unknown.trial.empty();
   if (has_failed_before && !has_begun(report_.phase)) return false;
   // Only the plan can tell a new machine that it has the name of one which the version may have killed.
   const bool has_records =

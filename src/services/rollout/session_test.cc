@@ -186,7 +186,7 @@ TEST_F(RolloutSession, a_late_member_that_has_failed_still_says_so_while_it_foll
   EXPECT_TRUE(verdict().failure.failure.ends_with("web is critical"));
   ++facts.present.orders.attempt;
   EXPECT_EQ(run(5), "new");
-  EXPECT_EQ(own().halted_trial, "");
+  EXPECT_EQ(own().halted.trial, "");
 }
 
 TEST_F(RolloutSession, it_passes_on_the_unrecorded_failure_of_a_late_member) {

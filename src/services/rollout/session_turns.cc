@@ -12,16 +12,11 @@ namespace hearsay::services::rollout {
 // An agent that starts from a backup, or has lost its last writes, takes an earlier trial for the present one.
 void Session::keep_unknown_failure(const Facts& facts) {
   const bool is_known = report_.trial == facts.present.trial() || report_.trial == facts.good.trial();
-  if (!std::exchange(has_read_store_, true) && report_.phase == Phase::failed && !is_known) {
-    report_.unknown_trial = report_.trial;
-    report_.unknown_failure = report_.note;
-    report_.unknown_stage = report_.stage;
-  }
-  const bool is_recorded = report_.unknown_trial == facts.shown().trial() && facts.shown().halt;
+  if (!std::exchange(has_read_store_, true) && report_.phase == Phase::failed && !is_known)
+    report_.unknown = {report_.trial, report_.note, report_.stage};
+  const bool is_recorded = report_.unknown.trial == facts.shown().trial() && facts.shown().halt;
   const bool is_outdated = report_.phase == Phase::passed && !report_.is_late;
-  if (!is_recorded && !is_outdated) return;
-  report_.unknown_trial = report_.unknown_failure = "";
-  report_.unknown_stage = 0;
+  if (is_recorded || is_outdated) report_.unknown = {};
 }
 
 void Session::update_fallback(const Input& in) {
@@ -99,11 +94,7 @@ void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
       report_.fallback = report_.has;
     const bool is_unfinished = report_.phase == Phase::applying || report_.phase == Phase::soaking;
     if (is_unfinished && report_.is_late && !report_.is_new) report_.postponed = report_.tried;
-    if (report_.phase == Phase::failed) {
-      report_.halted_trial = report_.trial;
-      report_.halted_failure = report_.note;
-      report_.halted_stage = report_.stage;
-    }
+    if (report_.phase == Phase::failed) report_.halted = {report_.trial, report_.note, report_.stage};
     move(in, Event::new_trial);
     report_.trial = run.trial();
     report_.stage = report_.interruptions = 0;
@@ -182,6 +173,7 @@ void Session::pass_on_failure(const Input& in) {
   const Verdict& verdict = is_about_late_turns ? verdicts.late : verdicts.present;
   const std::string trial = (is_about_late_turns ? in.facts.good : in.facts.present).trial();
   report_.failure = verdict.has_unrecorded_failure() ? verdict.failure.failure : "";
+  report_.failed_in_stage = verdict.has_unrecorded_failure() ? verdict.failure.stage : 0;
   report_.lost = verdict.has_unrecorded_failure() ? verdict.failure.member : verdict.lost;
   const bool has_news = !report_.lost.empty() || !report_.failure.empty();
   report_.lost_in = has_news && trial != report_.trial ? trial : "";
