@@ -159,6 +159,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   const std::string had = report_.has;
   take_result(step);
   if (report_.has != had) has_since_ = now;
+  if (report_.awaits_sync) follow_boot_script(in);
   limit_task_time(in);
   const bool had_fallback = !report_.fallback.empty();
   report_.is_isolated = !facts.knows_fleet;
@@ -244,10 +245,7 @@ void Session::notice_new_process(const StepRollout& step) {
   const bool has_forgotten_all = std::exchange(has_done_a_task_, !step.done.empty()) && step.done.empty();
   const std::string before = std::exchange(process_, step.process);
   const bool is_new_process = has_forgotten_all || (!before.empty() && !process_.empty() && before != process_);
-  const bool follows_boot_script = report_.awaits_sync;
-  if (follows_boot_script) has_boot_script_fetched_ = true;
-  if (!step.process.empty()) report_.awaits_sync = false;  // the script names no process
-  if (is_done(step) || follows_boot_script) return;
+  if (is_done(step) || report_.awaits_sync) return;
   // A sync says that it ends, so it has crashed. A program for release 0.4 cannot say that, and may have been
   // restarted on purpose, but hardly in the middle of a task.
   const bool is_at_risk =
@@ -303,7 +301,8 @@ void Session::watch_health(const Input& in) {
     // A check that began before the commands had ended says nothing about the version.
     const Duration checked_after = in.now - since_ - step.health_age;
     if (checked_after >= Duration{})
-      report_.has_turned_unhealthy = !step.unhealthy.empty() && was_healthy_.value_or(false) && !report_.is_new;
+      report_.has_turned_unhealthy =
+          !step.unhealthy.empty() && was_healthy_.value_or(false) && !report_.may_be_booting();
     if (checked_after < (step.unhealthy.empty() ? Duration{} : recovery_time(step))) return;
     if (step.unhealthy.empty()) healthy_since_ = in.now;
   }

@@ -52,6 +52,15 @@ void Session::wait_without_files() {
   report_.is_unproven = true;
 }
 
+// The script has said nothing about the service, which starts only now.
+void Session::follow_boot_script(const Input& in) {
+  has_boot_script_fetched_ = true;
+  was_ever_healthy_ = false;
+  running_since_ = in.now;
+  const bool is_step_of_sync = !in.step.process.empty();
+  if (is_step_of_sync) report_.awaits_sync = false;
+}
+
 bool Session::is_taking_first_files() const {
   return has_taken_good_ && report_.is_new && report_.phase == Phase::applying;
 }

@@ -195,6 +195,7 @@ TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
       {1524671, "the last old members did not hand over to new machines, whose zone still counted as cut off"},
       {1526021, "the same for the only witness of five shutdowns"},
       {1549287, "only a member that may give no orders knew for whom the rollout was waiting"},
+      {1590213, "a boot script counted as a sign that the service had been healthy, and as having fetched nothing"},
       {1542343,
        "the simulated syncs named no group for a tagged file, so a machine without it was its first stage"},
   };
