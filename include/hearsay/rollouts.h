@@ -115,6 +115,7 @@ struct Rollout {
   bool is_restored_in_part = false;  // it is halted, because the restore of a snapshot has not ended
   // These have left or shut down while they tried this version, and are not up now.
   std::vector<std::string> ended_in_trial{};
+  std::vector<std::string> untried_groups{};  // see RolloutTask::untried_groups
 };
 const char* name_of(Rollout::State state);
 const char* name_of(Rollout::Cause cause);
@@ -207,7 +208,7 @@ struct ReadUntriedGroups {
   static constexpr bool kIsQuestion = true;
   struct Answer {
     std::vector<std::string> groups;  // see RolloutTask::untried_groups
-    std::string stages;               // in which that version has passed; empty: not known
+    std::string stages;               // those of the members; empty: not known
   };
   std::string prefix;
 };

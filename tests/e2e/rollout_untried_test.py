@@ -2,7 +2,7 @@
 import pytest
 
 from support.cluster import wait_until
-from support.fleet import FAILS_IF_BAD, has, rollout, run, seen
+from support.fleet import FAILS_IF_BAD, has, names_up, rollout, run, seen
 
 
 def put(one, tmp_path, text, flags, status=0):
@@ -16,7 +16,7 @@ def pass_without_group(fleet, tmp_path, text):
     put(n1, tmp_path, "1", "--as web/site --wait all")
     fleet.sync(n1, kind="file", then="true")
     fleet.settle()
-    assert "try it in turns" in put(n1, tmp_path, text, "--as web/conf --tag role=db")
+    assert "none can try" in put(n1, tmp_path, text, "--as web/conf --tag role=db")
     put(n1, tmp_path, "2", "--as web/site --wait applied")
     return n1
 
@@ -43,6 +43,7 @@ def boot(fleet, one):
 def test_a_bad_file_reaches_one_new_machine_and_a_fix_reaches_all(fleet, tmp_path):
     n1 = pass_without_group(fleet, tmp_path, "bad")
     put(n1, tmp_path, "3", "--as web/site --wait applied")
+    assert "untried: web/conf, for role=db" in run(n1, "rollout status web")
     machines = start_machines(fleet, 3)
     wait_until("it is halted", lambda: rollout(n1)["state"] == "halted", 90)
     wait_until("the first has gone back", lambda: not have_file(machines))
@@ -89,3 +90,34 @@ def test_boot_scripts_take_turns_and_their_syncs_continue(fleet, tmp_path, text)
     fleet.sync(second, kind="file")
     run(n1, "rollout status web --wait")
     assert [has(one) for one in machines] == ["good", "good"]
+
+
+def test_a_boot_script_that_runs_twice_keeps_the_way_back_and_the_halt_outlasts_its_machine(fleet, tmp_path):
+    n1 = pass_without_group(fleet, tmp_path, "bad")
+    new = fleet.add("--tag", "role=db")
+    assert [boot(fleet, new).wait(60) for _ in range(2)] == [0, 0]
+    fleet.sync(new, kind="file")
+    wait_until("it is halted", lambda: rollout(n1)["state"] == "halted", 90)
+    wait_until("it has gone back", lambda: not have_file([new]))
+    new.sync.terminate()
+    new.sync.wait()
+    run(new, "leave")
+    put(n1, tmp_path, "3", "--as web/site")
+    wait_until("it is blocked", lambda: "take that change back" in rollout(n1)["reason"], 60)
+
+
+def test_a_boot_script_gets_a_newer_file_if_the_untried_one_is_lost(fleet, tmp_path):
+    n1, writer = fleet.add(), fleet.add()
+    put(n1, tmp_path, "1", "--as web/site --wait all")
+    fleet.sync(n1, kind="file", then="true")
+    wait_until("it has the first version", (n1.home / "web/site").exists)
+    wait_until("that is good", lambda: rollout(n1)["good"])
+    put(writer, tmp_path, "lost", "--as web/conf --tag role=db")
+    put(writer, tmp_path, "2", "--as web/site --wait applied")
+    writer.kill()
+    new = fleet.add("--tag", "role=db")
+    script = boot(fleet, new)
+    wait_until("it takes part", lambda: new.name in names_up(n1), 30)
+    put(n1, tmp_path, "newer", "--as web/conf --tag role=db")
+    assert script.wait(90) == 0
+    assert has(new) == "newer"

@@ -1,5 +1,6 @@
 // /v1/rollouts: versions that members apply in stages.
 #include <algorithm>
+#include <set>
 
 #include "agent/api/all.h"
 #include "agent/api/views.h"
@@ -51,7 +52,8 @@ api::Rollout rollout_view(const Rollout& rollout) {
           .cause = name_of(rollout.cause),
           .needed = rollout.needed,
           .restored_in_part = rollout.is_restored_in_part,
-          .ended_in_trial = rollout.ended_in_trial};
+          .ended_in_trial = rollout.ended_in_trial,
+          .untried_groups = rollout.untried_groups};
 }
 
 void list_rollouts(Cluster& cluster, const api::RolloutQuery& query, const ReplyWith<api::RolloutList>& reply) {
@@ -73,6 +75,20 @@ void control_rollout(Cluster& cluster, const api::RolloutOrder& order, const Rep
       }));
 }
 
+std::string warning_about_groups(const api::RolloutStep& step, const RolloutTask& task) {
+  if (!step.prepared && !step.groups.empty())
+    return "without `prepared`, a turn can begin before `groups` is known";
+  if (!step.prepared && !task.untried_groups.empty())
+    return "a step without `prepared` counts as being in none of `untried_groups`, so a new member waits for no "
+           "turn";
+  const std::set<std::string_view> all(step.all_groups.begin(), step.all_groups.end());
+  if (std::ranges::any_of(step.groups, [&](const std::string& name) { return !all.contains(name); }))
+    return "`all_groups` lacks a name in `groups`, so that change does not count as untried if its members go";
+  if (step.excluded && !step.groups.empty())
+    return "an `excluded` member gets no turn, so it cannot try the changes of its `groups`";
+  return "";
+}
+
 // Released programs may send such steps, so they are not refused.
 std::string warning_about(const api::RolloutStep& step, const RolloutTask& task) {
   using services::rollout::Report;
@@ -87,7 +103,7 @@ std::string warning_about(const api::RolloutStep& step, const RolloutTask& task)
   if (step.stuck && step.not_ready.empty()) return "`stuck` is ignored without `not_ready`";
   if (step.gone_back.value_or(false) && !saved.is_edited && !services::rollout::is_trying(saved.phase))
     return "this member gets no turn while `gone_back` is true; send that only until a step is answered";
-  return "";
+  return step.heartbeat ? "" : warning_about_groups(step, task);
 }
 
 void step_rollout(Cluster& cluster, const api::RolloutStep& given, const ReplyWith<api::RolloutTask>& reply) {

@@ -51,7 +51,8 @@ HEARSAY_STRUCT(Rollout, "The rollouts of one prefix.",
   (Text, cause, "Why it is blocked.", kOmitEmpty, one_of("incomplete too_large too_few_members member_silent member_stuck records")),
   (Count, needed, "How many members must have the version for a success.", kOmitEmpty),
   (bool, restored_in_part, "Whether it is halted because the restore of a snapshot has not ended.", kOmitEmpty),
-  (List<Text>, ended_in_trial, "Members that have left or shut down while they tried this version, and are not up now.", kOmitEmpty));
+  (List<Text>, ended_in_trial, "Members that have left or shut down while they tried this version, and are not up now.", kOmitEmpty),
+  (List<Text>, untried_groups, "The groups whose changes are in `good`, but have passed on no member yet.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutList, "The prefixes that members apply in stages.",
   (List<Rollout>, rollouts, "By prefix."));
@@ -113,6 +114,6 @@ HEARSAY_STRUCT(RolloutVersion, "Selects the present or the last good version.",
 HEARSAY_STRUCT(RolloutValues, "One version.",
   (Map<KvValue>, values, "By key, without the prefix."),
   (List<Text>, untried_groups, "For `good`: as in a task. A member of such a group must take part, and wait for its turn.", kOmitEmpty),
-  (Text, stages, "With `untried_groups`: the stages in which the version has passed, if they are known.", kOmitEmpty));
+  (Text, stages, "With `untried_groups`: the stages of the members, if they are known.", kOmitEmpty));
 
 }  // namespace hearsay::api

@@ -26,8 +26,7 @@ namespace json = boost::json;
 
 constexpr std::uint64_t kCopiesToldFrom = 100'000;  // bytes; below, the hashes distort the count
 constexpr const char* kForNobodyWarning =
-    "warning: no member that is up matches --tag, so none can try this file; machines that come with these tags "
-    "try it in turns\n";
+    "warning: no member that is up matches --tag, so none can try this file\n";
 
 struct FilePutOptions : ClientOptions {
   std::string path;

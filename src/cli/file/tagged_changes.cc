@@ -115,4 +115,13 @@ GroupNames groups_of_changes(const Files& next, const Files& good, const Tags& t
   return names;
 }
 
+std::map<std::string, Tags> untried_files(const Files& good, const std::vector<std::string>& untried) {
+  std::map<std::string, Tags> files;
+  for (const auto& [name, record] : records_of(good)) {
+    if (std::ranges::contains(untried, name_of_group(kGets, name, record, record.where)))
+      files[name] = record.where;
+  }
+  return files;
+}
+
 }  // namespace hearsay::cli

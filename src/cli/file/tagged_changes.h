@@ -23,4 +23,7 @@ struct GroupNames {
 GroupNames groups_of_changes(const Files& next, const Files& good, const Tags& tags,
                              const std::vector<std::string>& untried = {});
 
+// The files of the last good version that these groups get, with their tags.
+std::map<std::string, Tags> untried_files(const Files& good, const std::vector<std::string>& untried);
+
 }  // namespace hearsay::cli

@@ -2,11 +2,13 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/command.h"
+#include "cli/file/tagged_changes.h"
 #include "cli/kv/copy.h"
 #include "cli/rollout/follow.h"
 #include "cli/rollout/holders.h"
 #include "cli/rollout/summary.h"
 #include "cli/snapshot/rollouts.h"
+#include "cli/sync/staged.h"
 #include "hearsay/files.h"
 #include "services/rollout/records.h"
 
@@ -68,7 +70,20 @@ Cell rollout_state(const std::string& state) {
                                                                       : Cell{printable(state)};
 }
 
-void print_rollout(const api::Rollout& rollout, Terminal& terminal) {
+// Only for a role that may read the last good values, because the names of groups are hashes.
+std::string untried_files_text(const ApiClient& client, const api::Rollout& rollout) {
+  const std::string& prefix = rollout.now.prefix;
+  if (rollout.untried_groups.empty() || !prefix.starts_with(kFileKeyPrefix)) return "";
+  const auto good = client.call(api::kGetRolloutValues, {prefix, rollout.good});
+  if (!good) return "";
+  std::string text;
+  for (const auto& [name, tags] : untried_files(files_of(*good), rollout.untried_groups))
+    text +=
+        printable("untried: " + prefix.substr(kFileKeyPrefix.size()) + name + ", for " + tags_text(tags)) + "\n";
+  return text;
+}
+
+void print_rollout(const ApiClient& client, const api::Rollout& rollout, Terminal& terminal) {
   Table members({"Stage", "Member", "State", "Has", "Note"});
   for (const api::RolloutMember& member : rollout.members) {
     const std::string has = member.version.empty()                               ? "-"
@@ -88,7 +103,8 @@ void print_rollout(const api::Rollout& rollout, Terminal& terminal) {
     history.add(
         {{second_of(past.began)}, {printable(past.version)}, rollout_state(past.state), {printable(past.reason)}});
   terminal.out(printable(rollout.now.prefix + "  version " + or_dash(rollout.now.version)) + "\n" +
-               printable(rollout.line) + "\n" + rollout_remarks(rollout) + "\n" + members.render(terminal));
+               printable(rollout.line) + "\n" + rollout_remarks(rollout) + untried_files_text(client, rollout) +
+               "\n" + members.render(terminal));
   if (!rollout.history.empty()) terminal.out("\n" + history.render(terminal));
 }
 
@@ -141,7 +157,7 @@ int run_rollout(const std::string& verb, const ApiClient& client, const RolloutO
   if (options.json) {
     print_json(terminal, api::to_json(api::RolloutList{{*rollout}}));
   } else if (verb == "status") {
-    print_rollout(*rollout, terminal);
+    print_rollout(client, *rollout, terminal);
   } else if (status == kDone) {
     terminal.out(printable(rollout->line) + "\n" + rollout_remarks(*rollout));
   }

@@ -171,9 +171,14 @@ std::string rollout_remarks(const api::Rollout& rollout) {
                  members_down_with(rollout, {Rollout::State::halted, Rollout::State::aborted}));
   text += remark("these may keep a version that was replaced before it had passed, until their sync has gone back",
                  members_down_with(rollout, {Rollout::State::replaced}));
+  const bool has_untried = !rollout.untried_groups.empty();
+  if (has_untried)
+    text += "the last good version has " + counted(rollout.untried_groups.size(), "change", "changes") +
+            " for some members (--tag) that none of those has passed with, so their new machines take turns\n";
   if (is_taken_back(rollout) && is_after_stages(rollout))
     text +=
-        had_stages(rollout)
+        has_untried ? "members that have this version keep it, and late members wait\n"
+        : had_stages(rollout)
             ? "the version had passed its stages, so those that have it keep it, and late members wait\n"
             : "it is the first version, so members keep it if they have passed with it, or had no other files\n";
   if (is_in_state(rollout, Rollout::State::aborted) && is_after_stages(rollout))
@@ -194,6 +199,10 @@ std::string rollout_remarks(const api::Rollout& rollout) {
   if (is_taken_back(rollout) && !rollout.good.empty() && !is_after_stages(rollout) &&
       prefix.starts_with(kFileKeyPrefix))
     text += "to return to the last good file: hearsay file rollback NAME, or file delete if it is new\n";
+  if (is_taken_back(rollout) && has_untried && prefix.starts_with(kFileKeyPrefix))
+    text +=
+        "if an untried file is the cause (`hearsay rollout status` names them), put one that works, or use `file "
+        "rollback` or `file delete` on it\n";
   return text;
 }
 

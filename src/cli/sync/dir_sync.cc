@@ -222,6 +222,7 @@ bool DirSync::replace(const Files& files) {
 }
 
 void DirSync::replace_now(const Files& files, Attempt attempt) {
+  is_in_rollout_ = true;
   will_retry_ = attempt == Attempt::lasting;
   may_go_back_to_nothing_ = attempt == Attempt::trial;
   again_.reset();
@@ -294,7 +295,7 @@ bool DirSync::write() {
     dir_.refuse();
     return false;
   }
-  if (!options_.stages && !may_go_back_to_nothing_)
+  if (!options_.stages && !is_in_rollout_)
     dir_.drop_fallback();  // a later sync with --stages begins from this version
   if (may_go_back_to_nothing_ && dir_.present().empty() && !dir_.has_fallback()) {
     if (const auto made = dir_.make_empty_fallback(); !made) {

@@ -188,6 +188,7 @@ class DirSync {
   std::optional<std::chrono::steady_clock::time_point> again_;
   bool is_unchecked_ = false;
   bool will_retry_ = true;
+  bool is_in_rollout_ = false;  // also a boot script that takes a turn
   bool may_go_back_to_nothing_ = false;
   Duration pause_{};
   std::optional<Failed> failed_;  // the last failure

@@ -46,6 +46,7 @@ Result<LastGood> await_last_good(const ApiClient& client, const StagedSource& so
     const std::vector<std::string>& untried = answer->untried_groups;
     Readiness readiness = source.readiness ? source.readiness(values, values, untried) : Readiness{};
     const bool needs_turn = std::ranges::find_first_of(readiness.groups, untried) != readiness.groups.end();
+    if (needs_turn) readiness = {};  // the rollout waits for the contents, or brings a newer version
     if (ready && !ready->incomplete.empty()) readiness = {ready->incomplete, true};
     if (readiness.waits_for.empty()) return LastGood{values, needs_turn, answer->stages};
     if (std::chrono::steady_clock::now() - began > (readiness.is_stuck ? kStuckMax : kDownloadMax))

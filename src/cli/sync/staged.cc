@@ -56,8 +56,12 @@ class SyncHeartbeat {
 class SyncedMachine final : public services::rollout::Machine {
  public:
   SyncedMachine(const ApiClient& client, const StagedSource& source, DirSync& sync,
-                const console::Interrupts& interrupts)
-      : client_(client), source_(source), sync_(sync), interrupts_(interrupts) {}
+                const console::Interrupts& interrupts, bool has_good_version)
+      : client_(client),
+        source_(source),
+        sync_(sync),
+        interrupts_(interrupts),
+        has_good_version_(has_good_version) {}
 
   bool has_files() const override { return !sync_.dir().present().empty(); }
   Result<void> save_memory(const std::string& memory) override {
@@ -150,7 +154,7 @@ class SyncedMachine final : public services::rollout::Machine {
   std::pair<std::string, Tags> compared_;  // a version that is whole with these tags
   std::string awaited_;                    // what the templates lack
   std::optional<RolloutFiles> files_;
-  bool has_good_version_ = false;
+  bool has_good_version_;
   Readiness last_;
   std::pair<std::string, std::vector<std::string>> basis_of_last_;  // the good version, and its untried groups
   std::chrono::steady_clock::time_point looked_at_{};
@@ -256,7 +260,8 @@ int take_part(const SyncOptions& options, StepRollout first, const StagedSource&
   const bool has_run_before = !memory.stages.empty() && !memory.awaits_sync;
   if (!has_run_before || memory.is_unproven) sync.distrust_present();
 
-  SyncedMachine machine(*client, source, sync, interrupts);
+  // It may continue a turn that an earlier process has prepared.
+  SyncedMachine machine(*client, source, sync, interrupts, memory.fallback == services::rollout::kEmptyVersion);
   Follower follower(machine, first);
   net::SystemClock clock;
   bool has_begun = false;

@@ -100,7 +100,7 @@ Result<Record> rollback_target(const Reader& read, const View& view, const std::
     return fail(
         Errc::not_found,
         in_place + "this member knows no earlier version of " + name + (good ? " that has passed its rollout" : ""),
-        "ask a member that has been in the cluster for longer, or put the old file again");
+        "ask a member that has been in the cluster for longer, put the old file again, or delete a new one");
   }
   for (Announced& version : versions) {
     if (count_holders(view, version.record.contents, own) == 0) continue;

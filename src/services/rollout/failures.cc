@@ -103,6 +103,37 @@ std::string how_it_fell_silent(const Participant& member) {
   return " went down" + when;
 }
 
+// Late members have no plan, so only their last reports tell. The version has passed its stages, so an end counts
+// only if the member had turned unhealthy, or had a change that has not.
+std::set<std::string> members_ended_in_late_turn(const JudgedRun& judged) {
+  const Facts& facts = judged.facts;
+  const std::set<std::string> untried = group_ids(judged.run.version, {std::from_range, facts.untried_groups});
+  const auto has_ended_in_stages = [&plan = judged.run.plan](const std::string& name) {
+    return plan && (plan->interrupted.contains(name) || plan->interrupted_last.contains(name));
+  };
+  std::set<std::string> names;
+  for (const auto& [name, member] : facts.members) {
+    const Report& report = member.report;
+    const bool has_ended = !member.is_barred && (member.has_departed() || member.presence == Presence::stopped);
+    if (!has_ended || report.trial != judged.trial || report.stage == 0 || facts.is_good(report.passed)) continue;
+    if (!(is_trying(report.phase) || report.interruptions > 0) || judged.is_skipped(name) ||
+        has_ended_in_stages(name))
+      continue;
+    if (report.has_turned_unhealthy || std::ranges::find_first_of(report.groups, untried) != report.groups.end())
+      names.insert(name);
+  }
+  return names;
+}
+
+std::set<std::string> interrupted_members(const JudgedRun& judged) {
+  return judged.is_late ? members_ended_in_late_turn(judged) : judged.run.plan.value().interrupted;
+}
+
+std::size_t shutdown_limit(const JudgedRun& judged) {
+  if (!judged.is_late) return shutdowns_allowed(judged.facts, judged.queue);
+  return 2 * std::max<std::size_t>(judged.queue.open(), 1);
+}
+
 }  // namespace
 
 std::optional<End> find_reported_failure(const JudgedRun& judged) {
@@ -161,14 +192,23 @@ std::optional<End> find_repeated_setback(const JudgedRun& judged) {
                      "); unless the version is the cause, machines end too soon after their soak");
 }
 
+std::optional<End> find_repeated_late_shutdown(const JudgedRun& judged) {
+  const std::set<std::string> names = members_ended_in_late_turn(judged);
+  if (names.size() <= shutdown_limit(judged)) return std::nullopt;
+  return halt_by(judged, "",
+                 names_in_reason({std::from_range, names}) +
+                     " have shut down while they tried the version; unless it is the cause, machines end before a "
+                     "soak is over");
+}
+
 bool awaits_calm(const JudgedRun& judged) {
   return has_shutdown_in_trial_within(judged, kCalmBeforeLastTry) &&
-         judged.run.plan.value().interrupted.size() == shutdowns_allowed(judged.facts, judged.queue);
+         interrupted_members(judged).size() == shutdown_limit(judged);
 }
 
 bool has_shutdown_in_trial_within(const JudgedRun& judged, Duration time) {
-  if (judged.is_late || judged.run.orders.is_at_once) return false;
-  return std::ranges::any_of(judged.run.plan.value().interrupted, [&](const std::string& name) {
+  if (judged.run.orders.is_at_once) return false;
+  return std::ranges::any_of(interrupted_members(judged), [&](const std::string& name) {
     const Participant& member = judged.facts.member(name);
     return member.is_known() && (member.is_up() ? member.reporting_for : member.absent_for) < time;
   });

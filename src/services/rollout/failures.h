@@ -14,6 +14,8 @@ std::optional<End> find_lost_member(const JudgedRun& judged);
 
 // A version that shuts its machine down in order would otherwise pass for a scale-in, on one member after another.
 std::optional<End> find_repeated_shutdown(const JudgedRun& judged);
+// The same in the turns of late members.
+std::optional<End> find_repeated_late_shutdown(const JudgedRun& judged);
 // One that does so only after the soak would otherwise be tried for as long as new machines come.
 std::optional<End> find_repeated_setback(const JudgedRun& judged);
 // One more shutdown would halt the version. That is a sign of its fault only if machines stay up without it, so a

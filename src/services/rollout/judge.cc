@@ -1,6 +1,7 @@
 #include "services/rollout/judge.h"
 
 #include <algorithm>
+#include <ranges>
 #include <span>
 
 #include "base/check.h"
@@ -107,7 +108,8 @@ class Judge {
     verdict_.course = Course::go_back;
     verdict_.due = Due::halt;
     verdict_.failure = failure;
-    if (!is_late_) verdict_.failure.suspects = suspects_of_halt(facts_, queue_, failure.member);
+    verdict_.failure.suspects =
+        is_late_ ? suspects_of_late_halt(facts_) : suspects_of_halt(facts_, queue_, failure.member);
     out_.stage = failure.stage;
     say(State::running, "stopping: " + failure.failure);
   }
@@ -133,6 +135,8 @@ class Judge {
       const std::optional<Wait> wait = wait_at_end(judged_);
       return wait ? show(*wait) : say(State::done, remark_on_result(run_));
     }
+    // Only now, because a halt would protect nobody if no late member were left.
+    if (const auto failure = find_repeated_late_shutdown(judged_)) return halt(*failure);
     is_isolated() ? show(wait_for_fleet(facts_)) : give_turns();
     const bool are_all_excluded =
         std::ranges::all_of(queue_.order, [this](const std::string& name) { return judged_.is_excluded(name); });
@@ -183,7 +187,10 @@ class Judge {
 
   void give_turns() {
     out_.stage = std::min(stage_under_way(), out_.stages);
-    const std::set<std::string> with_turn = queue_.members_with_turn(facts_);
+    const OtherRunsTurns other_run(facts_, run_);
+    std::set<std::string> with_turn = queue_.members_with_turn(facts_);
+    const bool awaits_other_run =
+        std::erase_if(with_turn, [&](const std::string& name) { return other_run.holds_back(name); }) > 0;
     const bool has_share = queue_.has_share;
     // A member that has begun, and is suspect now, may be dying of the version. One without a report may have died
     // of it. One that has begun in another run must show first that it is still there.
@@ -201,11 +208,14 @@ class Judge {
     if (has_share && queue_.begun > 0 && fits_into_stage && !is_announced_by_outsider()) name_stage(with_turn);
     const bool follows_the_plan = !is_late_ && queue_.stage() > 1;
     if (follows_the_plan && (needs_witness() || !queue_.groups.are_all_proven())) ask_witness();
+    verdict_.delayed.insert_range(
+        with_turn | std::views::filter([&](const std::string& name) { return other_run.delays(name); }));
     verdict_.is_confirmed =
         run_.orders.is_at_once || (fits_into_stage && (follows_the_plan || is_stage_confirmed()));
     if (!verdict_.is_confirmed && !verdict_.stage_id.empty()) list_missing_confirmations();
     verdict_.lacks_share = !has_share && queue_.missed_bystanders.empty();
     verdict_.has_nobody_to_try = queue_.counted.empty();
+    if (has_share && awaits_other_run && queue_.begun == queue_.passed) return show(wait_for_other_run(judged_));
     show(has_share ? wait_in_stage(judged_, verdict_.due != Due::nothing) : wait_for_share(judged_));
   }
 

@@ -35,6 +35,7 @@ struct Verdict {
   std::vector<std::string> announcements{};  // for the witness to confirm
   std::vector<std::string> witnessed{};      // see Report::witnessed
   std::set<std::string> unheard{};           // they must wait for that
+  std::set<std::string> delayed{};           // see OtherRunsTurns::delays
 
   // The record that the store lacks.
   enum class Due : std::uint8_t { nothing, plan, halt, good, tried_groups };

@@ -210,6 +210,7 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
   }
   if (!verdict.lost.empty()) add(verdict.lost, 0);  // it holds up the rollout even after `force-leave`
   rollout.ended_in_trial = members_ended_in_trial(facts);
+  rollout.untried_groups.assign_range(facts.untried_groups);
   return rollout;
 }
 

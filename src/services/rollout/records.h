@@ -75,7 +75,7 @@ struct Report {
   // StepRollout::groups of the version that it has last prepared, each as that version, a dot and a hash of the
   // name.
   std::set<std::string> groups{};
-  // StepRollout::all_groups of the last new version that it has prepared, and that version if it has any.
+  // StepRollout::all_groups of the last new version that it has prepared, and that version if groups matter for it.
   std::set<std::string> all_groups{};
   std::string all_groups_of{};
   bool names_files = false;  // its program sends StepRollout::files

@@ -202,6 +202,8 @@ ReadRolloutVersion::Answer Rollouts::read(const ReadRolloutVersion& question, Ti
   if (fault_of(StepRollout{question.prefix, "1"})) return std::nullopt;
   // Only a prefix with a rollout has the empty version. Otherwise every unknown prefix would have it.
   if (question.version.empty() && !trackers_.contains(report_key(question.prefix))) return std::nullopt;
+  if (question.version == kEmptyVersion && trackers_.contains(report_key(question.prefix)))
+    return std::map<std::string, std::string>{};
   // Not through a tracker, because the versions are there while no member takes part, too.
   const Ledger ledger(*registry_, question.prefix);
   if (question.version == kLastGoodVersion) return ledger.last_good();
@@ -213,7 +215,11 @@ ReadRolloutVersion::Answer Rollouts::read(const ReadRolloutVersion& question, Ti
 
 ReadUntriedGroups::Answer Rollouts::read(const ReadUntriedGroups& question, Time /*now*/) const {
   if (fault_of(StepRollout{question.prefix, "1"})) return {};
-  return Ledger(*registry_, question.prefix).untried_groups();
+  ReadUntriedGroups::Answer answer = Ledger(*registry_, question.prefix).untried_groups();
+  // A snapshot restores no plan.
+  const auto tracker = trackers_.find(report_key(question.prefix));
+  if (answer.stages.empty() && tracker != trackers_.end()) answer.stages = common_stages(tracker->second.facts());
+  return answer;
 }
 
 void Rollouts::on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) {

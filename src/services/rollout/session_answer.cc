@@ -54,8 +54,9 @@ RolloutTask Session::fallback_task(const Input& in) const {
   if (fallback.empty() || fallback == good) return take(fallback);
   if (report_.has == fallback) return stay_with(fallback);
   if (in.step.keeps_fallback) return {.id = fallback, .version = fallback, .is_own_copy = true};
+  if (fallback == kEmptyVersion) return take(fallback);
   // The cluster has only the last good version. If that is the one to leave, the program must help itself.
-  return take(report_.tried == good || fallback == kEmptyVersion ? "" : good);
+  return take(report_.tried == good ? "" : good);
 }
 
 // For so long that an operator will ask why. A new member holds up nobody.
@@ -82,7 +83,7 @@ void Session::write_note(const Input& in) {
   report_.note = is_done(step) ? step.fault : "";
   if (report_.is_still_unhealthy) report_.note = kStillUnhealthy;
   if (report_.phase == Phase::soaking) report_.note = awaits_first_check(in) ? kAwaitsCheck : step.unhealthy;
-  if (report_.awaits_sync) report_.note = "its boot script has fetched it, and its sync has not started yet";
+  if (report_.awaits_sync) report_.note = "its boot script has fetched files, and its sync has not started yet";
   if (awaits_boot(in)) report_.note = kAwaitsBoot;
   if (awaits_calm(in)) report_.note = calm_note();
   if (stays_unprepared) report_.note = "its program does not name the version " + next_ + " in `prepared`";

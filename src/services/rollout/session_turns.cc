@@ -144,8 +144,10 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
   if (is_prepared && !is_excluded && &run == &in.facts.present) report_.excluded.clear();
   if (is_prepared) report_.groups = group_ids(run.version, step.groups);
   if (is_prepared && &run == &in.facts.present) {
+    // Otherwise each version would cost a rumor more.
+    const bool has_word_on_groups = !step.all_groups.empty() || (step.prepared && !in.facts.untried_groups.empty());
     report_.all_groups = {std::from_range, step.all_groups};
-    report_.all_groups_of = step.all_groups.empty() ? "" : run.version;
+    report_.all_groups_of = has_word_on_groups ? run.version : "";
   }
   const bool is_ready = is_prepared ? step.not_ready.empty() : !step.prepared;
   // It cannot speak for a change that it does not get. After the stages it catches up like any other.
@@ -154,7 +156,9 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
     return move(in, Event::withdrawal);
   report_.stage = verdict.queue.stage();
   if (report_.phase == Phase::waiting) return move(in, Event::turn);
-  if (!verdict.is_confirmed || verdict.unheard.contains(self_) || in.now - since_ < kAnnouncement) return;
+  if (!verdict.is_confirmed || verdict.unheard.contains(self_) || verdict.delayed.contains(self_) ||
+      in.now - since_ < kAnnouncement)
+    return;
   move(in, Event::confirmed);
   CHECK(report_.phase == Phase::applying);
   report_.tried = run.version;

@@ -1,6 +1,7 @@
 #include "services/rollout/suspect_groups.h"
 
 #include <algorithm>
+#include <iterator>
 #include <ranges>
 
 namespace hearsay::services::rollout {
@@ -24,6 +25,17 @@ SuspectGroups suspects_of_halt(const Facts& facts, const Queue& queue, const std
     add_unproven(run.plan->interrupted_groups | std::views::keys);
   }
   std::erase_if(groups, [&](const std::string& id) { return !id.starts_with(run.version); });
+  return {groups};
+}
+
+SuspectGroups suspects_of_late_halt(const Facts& facts) {
+  const Run& run = facts.good;
+  const std::set<std::string> untried = group_ids(run.version, {std::from_range, facts.untried_groups});
+  std::set<std::string> groups;
+  for (const auto& [name, member] : facts.members) {
+    if (member.stage_in(run.trial()) != 0)
+      std::ranges::set_intersection(member.report.groups, untried, std::inserter(groups, groups.end()));
+  }
   return {groups};
 }
 

@@ -13,6 +13,8 @@ namespace hearsay::services::rollout {
 
 // For the present version, as it is halted. `failed` is the member that has halted it, or empty.
 SuspectGroups suspects_of_halt(const Facts& facts, const Queue& queue, const std::string& failed);
+// For the last good version: its untried changes that have had their turn.
+SuspectGroups suspects_of_late_halt(const Facts& facts);
 // An operator may have seen a fault in any of its changes, also in one that has passed its checks.
 SuspectGroups suspects_of_abort(const Facts& facts);
 

@@ -14,6 +14,7 @@
 #include "services/rollout/bystanders.h"
 #include "services/rollout/permission.h"
 #include "services/rollout/plan.h"
+#include "services/rollout/untried_groups.h"
 #include "services/rollout/witnesses.h"
 
 namespace hearsay::services::rollout {
@@ -217,6 +218,7 @@ void Tracker::judge_again(const Context& context) {
   keep_age_of_repeated_write(context);
   doubts_.read(context, facts_);
   roster_.refresh(context, facts_);
+  maybe_suspend_urgent_order(facts_);
   if (facts_.writer == context.config.name && !facts_.may_predate_start && !facts_.present.plan &&
       !facts_.is_present_good())
     former_.ends().date_leaves_after_own_write(facts_.prefix, written_.written());

@@ -5,6 +5,11 @@
 namespace hearsay::services::rollout {
 
 std::set<std::string> groups_left_untried(const Facts& facts, const Queue& queue) {
+  // Programs that know nothing of groups cannot tell that a change is gone.
+  const auto has_named_groups = [&](const auto& entry) {
+    return entry.second.report.all_groups_of == facts.present.version;
+  };
+  if (std::ranges::none_of(facts.members, has_named_groups)) return facts.untried_groups;
   std::set<std::string> names = all_group_names(facts);
   // A report may be older than the record that its group has passed with the version before.
   std::erase_if(names, [&](const std::string& name) {
@@ -26,6 +31,38 @@ TriedGroups newly_tried_groups(const Facts& facts, const Queue& queue) {
     if (passed.contains(id) && !queue.groups.is_in_first_stage(id)) tried.groups.insert(name);
   }
   return tried;
+}
+
+OtherRunsTurns::OtherRunsTurns(const Facts& facts, const Run& run) : facts_(facts), is_late_(&run == &facts.good) {
+  if (facts.untried_groups.empty() || run.orders.is_at_once) return;
+  const Run& other = is_late_ ? facts.present : facts.good;
+  const std::string trial = other.trial();
+  for (const auto& [name, member] : facts.members) {
+    const Phase phase = member.phase_in(trial);
+    if (!member.may_be_up() || !has_begun(phase) || phase == Phase::passed) continue;
+    for (const std::string& group : facts.untried_groups) {
+      if (member.report.groups.contains(group_id(other.version, group)))
+        (phase == Phase::announced ? announced_ : trying_).emplace(group_id(run.version, group), name);
+    }
+  }
+}
+
+bool OtherRunsTurns::holds_back(const std::string& name) const {
+  return shares_group(name, trying_) || (is_late_ && shares_group(name, announced_));
+}
+
+bool OtherRunsTurns::shares_group(const std::string& name, const MembersByGroup& others) const {
+  const std::set<std::string>& groups = facts_.member(name).report.groups;
+  return std::ranges::any_of(
+      others, [&](const auto& entry) { return entry.second != name && groups.contains(entry.first); });
+}
+
+void maybe_suspend_urgent_order(Facts& facts) {
+  if (!facts.was_good_urgent) return;
+  const auto needs_turn = [](const auto& entry) {
+    return entry.second.may_be_up() && entry.second.report.fallback == kEmptyVersion;
+  };
+  facts.good.orders.is_at_once = std::ranges::none_of(facts.members, needs_turn);
 }
 
 }  // namespace hearsay::services::rollout

@@ -6,6 +6,7 @@
 // fallback is an empty directory, and the group has a first stage in each later version.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 
@@ -17,5 +18,30 @@ namespace hearsay::services::rollout {
 std::set<std::string> groups_left_untried(const Facts& facts, const Queue& queue);
 // Those of Facts::untried_groups that have passed by now. `queue` is that of the late members.
 TriedGroups newly_tried_groups(const Facts& facts, const Queue& queue);
+
+// The last good version and the present one both have an untried change, and each gives it a first stage. So that
+// it is on one member at a time, each waits while the other is being tried in that group. If both announce a turn
+// at once, the late member withdraws.
+class OtherRunsTurns {
+ public:
+  OtherRunsTurns(const Facts& facts, const Run& run);
+  // This member gets no turn in the run.
+  bool holds_back(const std::string& name) const;
+  // It keeps its turn, but must not begin yet.
+  bool delays(const std::string& name) const { return shares_group(name, announced_); }
+
+ private:
+  using MembersByGroup = std::multimap<std::string, std::string>;  // by the group's id in this run
+  bool shares_group(const std::string& name, const MembersByGroup& others) const;
+
+  const Facts& facts_;
+  const bool is_late_;
+  MembersByGroup announced_;
+  MembersByGroup trying_;
+};
+
+// `resume --all` was meant for the members of its time, and not for machines that come later with an untried
+// change. So it is suspended while they wait, unless it is given again. REQUIRES: the members are up to date.
+void maybe_suspend_urgent_order(Facts& facts);
 
 }  // namespace hearsay::services::rollout

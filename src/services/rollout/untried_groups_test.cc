@@ -64,4 +64,58 @@ TEST_F(RolloutUntriedGroups, a_pass_outside_the_group_proves_nothing) {
   EXPECT_EQ(verdict().due, Verdict::Due::nothing);
 }
 
+TEST_F(RolloutUntriedGroups, programs_that_know_nothing_of_groups_do_not_end_them) {
+  facts.untried_groups = {"db"};
+  EXPECT_EQ(groups_left_untried(facts, verdict().queue), Names{"db"});
+  name_groups({});
+  EXPECT_TRUE(groups_left_untried(facts, verdict().queue).empty());
+}
+
+TEST_F(RolloutUntriedGroups, two_versions_do_not_try_the_same_change_at_once) {
+  add_new_machines("gh");
+  facts.present = {"next", "4", Plan{"next", "1,50%", {"h", "a", "b", "c", "d", "e", "f", "g"}}};
+  report_of("h").groups = group_ids("next", {"db"});
+  report_of("h").trial = facts.present.trial();
+  set("gh", Phase::announced);
+  EXPECT_TRUE(judge(facts).late.may_begin.empty());
+  EXPECT_EQ(verdict().delayed, Names{"h"});
+  set("g", Phase::soaking);
+  set("h", Phase::waiting);
+  EXPECT_EQ(allowed(), "");
+  EXPECT_TRUE(verdict().rollout.reason.ends_with("is trying that with the last good version"));
+  set("g", Phase::passed);
+  EXPECT_EQ(allowed(), "h");
+}
+
+TEST_F(RolloutUntriedGroups, an_earlier_order_to_hurry_is_not_for_machines_that_come_later) {
+  facts.present.orders.is_at_once = facts.was_good_urgent = true;
+  add_new_machines("gh");
+  maybe_suspend_urgent_order(facts);
+  EXPECT_EQ(allowed(), "g");
+  set("gh", Presence::departed);
+  maybe_suspend_urgent_order(facts);
+  EXPECT_TRUE(facts.good.orders.is_at_once);
+}
+
+TEST_F(RolloutUntriedGroups, it_pauses_and_then_halts_if_their_machines_keep_shutting_down) {
+  add_new_machines("ghij");
+  const auto end_in_turn = [&](const std::string& name) {
+    report_of(name).stage = report_of(name).interruptions = 1;
+    set(name, Presence::departed);
+  };
+  end_in_turn("g");
+  EXPECT_EQ(allowed(), "h");
+  end_in_turn("h");
+  EXPECT_EQ(allowed(), "") << "it may be a scale-in";
+  set("gh", Presence::departed, 31s);
+  EXPECT_EQ(allowed(), "i");
+  end_in_turn("i");
+  ASSERT_EQ(verdict().due, Verdict::Due::halt);
+  EXPECT_EQ(verdict().failure.suspects.groups, group_ids("new", {"db"}));
+  facts.untried_groups.clear();
+  EXPECT_EQ(allowed(), "j") << "ends alone say nothing against changes that have passed";
+  for (const char* name : {"g", "h", "i"}) report_of(name).has_turned_unhealthy = true;
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
 }  // namespace hearsay::services::rollout::test

@@ -134,6 +134,7 @@ std::optional<Wait> wait_with_excuse(const JudgedRun& judged, const std::string&
   if (!judged.is_late && judged.is_excluded(name))
     return Wait{"its --tag excludes " + name + ", so the next member takes that place"};
   if (report.note.empty()) return std::nullopt;
+  if (report.awaits_sync) return Wait{name + ": " + report.note};
   if (report.phase == Phase::waiting && (report.is_held_up || report.format < kReportFormat))
     return Wait{name + ": " + report.note};
   if (report.phase == Phase::applying && report.is_new)
@@ -269,6 +270,11 @@ Wait wait_for_share(const JudgedRun& judged) {
               ", but these are down, cut off or without a sync: " +
               base::listed(those_not_up(names, judged.facts)) + advice,
           Cause::too_few_members};
+}
+
+Wait wait_for_other_run(const JudgedRun& judged) {
+  return {std::string("it has an untried change for some members, and one of those is trying that with the ") +
+          (judged.is_late ? "newer" : "last good") + " version"};
 }
 
 // The first rule that fits decides.

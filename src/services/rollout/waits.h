@@ -16,6 +16,8 @@ Wait wait_for_fleet(const Facts& facts);
 Wait wait_for_plan(const JudgedRun& judged);
 // The queue lacks its share.
 Wait wait_for_share(const JudgedRun& judged);
+// See OtherRunsTurns.
+Wait wait_for_other_run(const JudgedRun& judged);
 // For the members whose turn has come. While a record is due, their silence does not block it.
 Wait wait_in_stage(const JudgedRun& judged, bool is_record_due);
 // After the last turn, for a member that cannot take the version. None: the rollout is done.

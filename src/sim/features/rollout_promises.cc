@@ -80,6 +80,7 @@ void RolloutPromises::on_runs(Place place, const std::string& version, FilesBefo
   if (history.at_once.contains(place)) return;
   const bool is_good = machine.printed_good.contains(version);
   if (is_good) check_untried_file(place, version);
+  check_other_version(place, version);
   Group& group = is_good ? history.late : history.staged;
   if (versions_.at(version).flaw_at(place) == RolledVersion::Flaw::none && is_good && (is_again || had_none))
     group.proven.insert(place);
@@ -114,6 +115,21 @@ void RolloutPromises::check_untried_file(Place place, const std::string& version
   Group& group = histories_[version].first_in_group;
   group.exposed.insert(place);
   check_limit(place, version, group, 1, "new machines take turns with a change that no member has tried");
+}
+
+// After an accident, a machine that nobody can see may still have the other version.
+void RolloutPromises::check_other_version(Place place, const std::string& version) {
+  const RolledVersion& rolled = versions_.at(version);
+  if (!rolled.is_in_group(place) || tried_files_.contains(rolled.file_of_group()) ||
+      !has_only_orderly_churn(agents_.plan()))
+    return;
+  for (const auto& [other, machine] : machines_) {
+    if (other == place || machine.version.empty() || !rolled.is_in_group(other)) continue;
+    const RolledVersion& its = versions_.at(machine.version);
+    if (its.good_before == &rolled || rolled.good_before == &its)
+      agents_.found(place, "an untried change is on one machine at a time",
+                    name_of(other) + " has \"" + its.value + "\" while this one gets \"" + rolled.value + "\"");
+  }
 }
 
 void RolloutPromises::check_turn(Place place, const std::string& version) {
@@ -210,6 +226,7 @@ void RolloutPromises::check_halt(Place place, const Rollout& rollout) {
   std::set<std::string>& printed = machines_[place].printed_halts;
   if (rollout.state == Rollout::State::halted) {
     printed.insert(rollout.version);
+    halted_files_.insert(version.file_of_group());
     if (version.is_flawless() && has_only_orderly_churn(agents_.plan()))
       agents_.found(place, "ordinary churn halts no rollout", rollout.line());
   } else if (rollout.cause != Rollout::Cause::incomplete && printed.contains(rollout.version) &&
@@ -233,6 +250,11 @@ void RolloutPromises::check_pace(Place place, const Rollout& rollout) {
   const bool stays_blocked = blocked_since && now > *blocked_since + kBlockedMax;
   if ((is_overdue || stays_blocked) && !std::exchange(history.is_held_up, true))
     agents_.found(place, "replaced machines do not hold up a good version", rollout.line());
+}
+
+bool RolloutPromises::has_halted_file(const RolledVersion& version) const {
+  if (version.good_before == nullptr) return version.halted_before != nullptr;
+  return halted_files_.contains(version.file_of_group());
 }
 
 bool RolloutPromises::has_passed_in_group(const std::string& version) {
@@ -271,7 +293,7 @@ std::string RolloutPromises::disagreement(const std::vector<Place>& together, co
   const bool is_halted = rollout.state == Rollout::State::halted;
   const bool may_stay_halted = !present.is_flawless();
   const bool is_for_nobody = std::ranges::none_of(together, [&](Place place) { return present.is_for(place); });
-  const bool lacks_group = present.halted_before != nullptr &&
+  const bool lacks_group = has_halted_file(present) &&
                            std::ranges::none_of(together, [&](Place place) { return present.is_in_group(place); });
   if ((is_for_nobody || lacks_group) && rollout.cause == Rollout::Cause::too_few_members) return {};
   if (rollout.state != Rollout::State::done && !(is_halted && may_stay_halted))

@@ -71,6 +71,8 @@ class RolloutPromises {
   void on_told_good(Place place, const std::string& version);
   void on_order(const std::string& version);
   void on_status(Place place, const Rollout& rollout);
+  // Whether it has its group's file from a version that was halted, so that it must wait for a member of the group.
+  bool has_halted_file(const RolledVersion& version) const;
   // After the faults: what is wrong with this status; empty: nothing.
   std::string disagreement(const std::vector<Place>& together, const Rollout& rollout);
 
@@ -112,6 +114,7 @@ class RolloutPromises {
   bool has_cluster_begun_again(Place observer) const;
   void check_limit(Place place, const std::string& version, const Group& group, std::size_t allowed,
                    const char* promise);
+  void check_other_version(Place place, const std::string& version);
   void check_untried_file(Place place, const std::string& version);
   void check_turn(Place place, const std::string& version);
   void check_stage(Place place, const Rollout& rollout);
@@ -124,7 +127,8 @@ class RolloutPromises {
   const std::map<std::string, RolledVersion>& versions_;
   std::map<std::string, History> histories_;
   std::map<Place, MachineLog> machines_;
-  std::set<std::string> tried_files_;  // of groups; each has worked on a member, or was in a first version
+  std::set<std::string> halted_files_;  // of groups; a version with it was shown as halted
+  std::set<std::string> tried_files_;   // of groups; each has worked on a member, or was in a first version
 };
 
 // Whether members only come, leave and shut down in this plan.

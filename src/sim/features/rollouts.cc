@@ -194,7 +194,7 @@ class StagedVersions final : public Feature {
       // The promises have just confirmed that it is rightly waiting for its group, and a block takes nothing back.
       const bool awaits_group = machine.status.state == Rollout::State::blocked && machine.has_files() &&
                                 machine.directory.present == machine.status.version &&
-                                versions_.at(machine.status.version).halted_before != nullptr;
+                                promises_.has_halted_file(versions_.at(machine.status.version));
       if (machine.has_fallback() && machine.directory.present != machine.directory.fallback && !awaits_group)
         return name_of(place) + " has not gone back from \"" + versions_.at(machine.directory.present).value + "\"";
     }

@@ -1033,6 +1033,7 @@ export interface Rollout {
   needed?: number;
   restored_in_part?: boolean;
   ended_in_trial?: string[];
+  untried_groups?: string[];
 }
 export interface RolloutFiles {
   tagged?: string[];
