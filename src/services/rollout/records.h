@@ -72,8 +72,8 @@ struct Report {
   std::string passed{};     // that it has passed with, and may keep until its next turn
   std::string excluded{};   // whose changes are only for other members
   std::string postponed{};  // whose late turn it has begun, and has left for a newer version
-  // StepRollout::groups of the version that it has last prepared, each as that version, a dot and a hash of the
-  // name.
+  // StepRollout::groups of the present and the last good version, as far as it has prepared them. Each is that
+  // version, a dot and a hash of the name.
   std::set<std::string> groups{};
   // StepRollout::all_groups of the last new version that it has prepared, and that version if groups matter for it.
   std::set<std::string> all_groups{};

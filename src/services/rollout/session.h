@@ -86,6 +86,7 @@ class Session {
   void follow(const Input& in, const Run& run, const Verdict& verdict);
   bool awaits_calm(const Input& in) const;
   bool awaits_boot(const Input& in) const;
+  void note_groups(const Input& in, const Run& run);
   void take_turn(const Input& in, const Run& run, const Verdict& verdict);
   void pass_on_failure(const Input& in);
   void bear_witness(const Input& in);

@@ -82,8 +82,10 @@ void Session::take_first_files(const Input& in) {
 // If the commands fail with the last good version, the machine is probably still booting. In a turn, their first
 // failure would halt the next version.
 bool Session::awaits_first_commands(const Input& in) const {
-  return is_taking_first_files() && in.step.not_ready.empty() && in.now - since_ < recovery_time(in.step) &&
-         !in.facts.shown().orders.is_at_once;
+  const bool is_in_first_turn =
+      report_.fallback == kEmptyVersion && report_.is_late && report_.phase == Phase::applying;
+  return (is_taking_first_files() || is_in_first_turn) && in.step.not_ready.empty() &&
+         in.now - since_ < recovery_time(in.step) && !in.facts.shown().orders.is_at_once;
 }
 
 }  // namespace hearsay::services::rollout

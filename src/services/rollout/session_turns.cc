@@ -130,6 +130,21 @@ bool Session::awaits_boot(const Input& in) const {
   return may_be_booting && report_.phase == Phase::waiting && !next_.empty() && !in.facts.shown().orders.is_at_once;
 }
 
+// A late member prepares both versions, and each must know its groups while it follows the other.
+void Session::note_groups(const Input& in, const Run& run) {
+  const StepRollout& step = in.step;
+  const bool is_late = &run == &in.facts.good;
+  const std::string& other = (is_late ? in.facts.present : in.facts.good).version;
+  std::erase_if(report_.groups,
+                [&](const std::string& id) { return id.starts_with(run.version) || !id.starts_with(other + "."); });
+  report_.groups.merge(group_ids(run.version, step.groups));
+  if (is_late) return;
+  // Otherwise each version would cost a rumor more.
+  const bool has_word_on_groups = !step.all_groups.empty() || (step.prepared && !in.facts.untried_groups.empty());
+  report_.all_groups = {std::from_range, step.all_groups};
+  report_.all_groups_of = has_word_on_groups ? run.version : "";
+}
+
 void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict) {
   const StepRollout& step = in.step;
   next_ = run.version;
@@ -142,13 +157,7 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
     report_.excluded.clear();
   }
   if (is_prepared && !is_excluded && &run == &in.facts.present) report_.excluded.clear();
-  if (is_prepared) report_.groups = group_ids(run.version, step.groups);
-  if (is_prepared && &run == &in.facts.present) {
-    // Otherwise each version would cost a rumor more.
-    const bool has_word_on_groups = !step.all_groups.empty() || (step.prepared && !in.facts.untried_groups.empty());
-    report_.all_groups = {std::from_range, step.all_groups};
-    report_.all_groups_of = has_word_on_groups ? run.version : "";
-  }
+  if (is_prepared) note_groups(in, run);
   const bool is_ready = is_prepared ? step.not_ready.empty() : !step.prepared;
   // It cannot speak for a change that it does not get. After the stages it catches up like any other.
   const bool stands_aside = is_excluded && &run == &in.facts.present;

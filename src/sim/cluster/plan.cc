@@ -136,8 +136,8 @@ void add_link_errors(const ClusterPlan& plan, std::vector<ConfigFault>& errors) 
 std::size_t nodes_within_reach(const ClusterPlan& plan, const Fault& fault) {
   using What = Fault::What;
   std::size_t nodes = plan.nodes;
-  const bool may_hit_newcomer =
-      fault.what == What::stop || fault.what == What::leave || fault.what == What::rollout;
+  const bool may_hit_newcomer = fault.what == What::stop || fault.what == What::restart ||
+                                fault.what == What::leave || fault.what == What::rollout;
   if (!may_hit_newcomer || has_fault(plan, What::churn)) return nodes;
   for (const Fault& earlier : plan.faults) {
     if (earlier.what == What::join_storm && earlier.at < fault.at) nodes += earlier.count;

@@ -196,6 +196,9 @@ TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
       {1526021, "the same for the only witness of five shutdowns"},
       {1549287, "only a member that may give no orders knew for whom the rollout was waiting"},
       {1590213, "a boot script counted as a sign that the service had been healthy, and as having fetched nothing"},
+      {1591079, "new machines all took the change of their group at once, although no member had tried it"},
+      {1595465, "a machine that needed no turn after all kept an empty directory as its fallback"},
+      {1595493, "a machine left its first turn while the commands failed, and crashed, so another one got it"},
       {1542343,
        "the simulated syncs named no group for a tagged file, so a machine without it was its first stage"},
   };
