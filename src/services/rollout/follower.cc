@@ -187,8 +187,9 @@ Result<bool> Follower::perform(Time now, const RolloutTask& task) {
   if (is_finished && step_.fault.empty()) held_ = task.version;
   maybe_keep(task);
   // It has needed no turn after all, so like any new machine it keeps its first files even if they fail.
-  const bool needs_no_way_back = !may_be_taken_back(task) && decode<Report>(task.memory).is_new;
-  if (needs_no_way_back && machine_.has_fallback()) machine_.keep_as_fallback();
+  const bool has_got_first_files = *applied == Machine::Applied::changed && task.version == task.fallback &&
+                                   decode<Report>(task.memory).is_unproven;
+  if (has_got_first_files && machine_.has_fallback()) machine_.keep_as_fallback();
   return true;
 }
 
