@@ -1,4 +1,6 @@
 """New machines of a group whose change became good while it had no member, on real agents."""
+import signal
+
 import pytest
 
 from support.cluster import wait_until
@@ -104,6 +106,19 @@ def test_a_boot_script_that_runs_twice_keeps_the_way_back_and_the_halt_outlasts_
     run(new, "leave")
     put(n1, tmp_path, "3", "--as web/site")
     wait_until("it is blocked", lambda: "take that change back" in rollout(n1)["reason"], 60)
+    run(n1, "file rollback web/site --wait applied --timeout 60s")
+
+
+def test_a_machine_that_keeps_rebooting_before_its_sync_halts_the_change(fleet, tmp_path):
+    n1 = pass_without_group(fleet, tmp_path, "bad")
+    new = fleet.add("--tag", "role=db")
+    for _ in range(3):
+        assert boot(fleet, new).wait(90) == 0
+        new.end(signal.SIGTERM)
+        new.start()
+    boot(fleet, new)
+    wait_until("it is halted", lambda: "has ended 3 times" in rollout(n1)["reason"], 60)
+    assert not have_file([new])
 
 
 def test_a_boot_script_gets_a_newer_file_if_the_untried_one_is_lost(fleet, tmp_path):

@@ -127,7 +127,7 @@ std::vector<std::string> members_lacking_good(const api::Rollout& rollout) {
 
 std::vector<std::string> members_not_back(const api::Rollout& rollout) {
   return members_with(rollout, [&](const auto& member) {
-    const bool has_it = !is_after_stages(rollout) && member.version == rollout.now.version;
+    const bool has_it = is_after_stages(rollout) ? member.on_trial : member.version == rollout.now.version;
     return !is_left_out(member) && (has_it || member.version.empty() || is_in_state(member, MemberState::applying));
   });
 }

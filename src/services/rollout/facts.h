@@ -120,7 +120,7 @@ struct Facts {
   // The names of the groups whose changes the last good version had untried: those that still are, and the others.
   std::set<std::string> untried_groups{};
   std::set<std::string> tried_groups{};
-  bool was_good_urgent = false;  // its `resume --all` is from before it had passed
+  std::optional<WallTime> good_hurried_at{};  // by a `resume --all` that is still in force
   // The present version is the last good one without some keys. Known only if its plan gives nobody a place.
   bool only_deletes = false;
   bool has_other_run = false;  // the history has one besides the present one, even if it never ended

@@ -131,7 +131,7 @@ std::set<std::string> interrupted_members(const JudgedRun& judged) {
 
 std::size_t shutdown_limit(const JudgedRun& judged) {
   if (!judged.is_late) return shutdowns_allowed(judged.facts, judged.queue);
-  return 2 * std::max<std::size_t>(judged.queue.open(), 1);
+  return 2 * (judged.queue.order.empty() ? 1 : judged.queue.open());
 }
 
 }  // namespace

@@ -32,6 +32,7 @@ BootCourse boot_course(const std::string& memory, const std::string& prefix, con
 
 std::string memory_after_going_back(const std::string& memory) {
   Report report = decode<Report>(memory);
+  if (report.awaits_sync) interrupt_trial(report);  // the version may be rebooting the machine
   report.has = report.fallback;
   return encode(report);
 }

@@ -60,6 +60,7 @@ class Judge {
     if (!is_late_ && facts_.is_present_good()) return say(State::done, "");
     if (const auto failure = find_reported_failure(judged_)) return halt(*failure);
     if (const auto failure = find_lost_member(judged_)) return halt_unless_cut_off(*failure);
+    if (const auto failure = is_late_ ? find_repeated_late_shutdown(judged_) : std::nullopt) return halt(*failure);
     if (is_late_) return follow_late_members();
     if (is_present_first(facts_)) return give_first_version();
     if (is_isolated()) return show(wait_for_fleet(facts_));
@@ -135,8 +136,6 @@ class Judge {
       const std::optional<Wait> wait = wait_at_end(judged_);
       return wait ? show(*wait) : say(State::done, remark_on_result(run_));
     }
-    // Only now, because a halt would protect nobody if no late member were left.
-    if (const auto failure = find_repeated_late_shutdown(judged_)) return halt(*failure);
     is_isolated() ? show(wait_for_fleet(facts_)) : give_turns();
     const bool are_all_excluded =
         std::ranges::all_of(queue_.order, [this](const std::string& name) { return judged_.is_excluded(name); });
@@ -205,7 +204,10 @@ class Judge {
       verdict_.may_begin = with_turn;
     // A member beyond the stage may already have its confirmations, and the others may not see it.
     const bool fits_into_stage = queue_.begun <= queue_.open();
-    if (has_share && queue_.begun > 0 && fits_into_stage && !is_announced_by_outsider()) name_stage(with_turn);
+    // No plan tells a new machine of the ends before its start, so the others must withhold their confirmation.
+    const bool is_paused = is_late_ && awaits_calm(judged_);
+    if (has_share && queue_.begun > 0 && fits_into_stage && !is_paused && !is_announced_by_outsider())
+      name_stage(with_turn);
     const bool follows_the_plan = !is_late_ && queue_.stage() > 1;
     if (follows_the_plan && (needs_witness() || !queue_.groups.are_all_proven())) ask_witness();
     verdict_.delayed.insert_range(

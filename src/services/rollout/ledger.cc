@@ -277,10 +277,9 @@ void Ledger::read_records(Facts& facts, const KvVersion& written) const {
     if (run->orders.is_at_once && was_written_since_orders(*run)) run->orders.is_at_once = false;
     if (!run->halt && run->version == facts.present.version) run->halt = halt_of_other_run(*run, written);
   }
-  const auto written_at = [this](const std::string& rest) {
-    return read(ReadKv{key(rest)}).value_or(KvEntry{}).version;
-  };
-  facts.was_good_urgent = facts.good.orders.is_at_once && written_at("orders/" + good.run) < written_at("last");
+  facts.good_hurried_at.reset();
+  if (const auto orders = read(ReadKv{key("orders/" + good.run)}); orders && facts.good.orders.is_at_once)
+    facts.good_hurried_at = orders->version.written();
   if (!facts.present.halt && !facts.is_present_good()) facts.present.halt = record<End>(kRestoringRecord);
   read_other_runs(facts.present, written);
   const bool has_no_places = facts.present.plan && facts.present.plan->order.empty();

@@ -208,8 +208,9 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
 }
 
 void Session::take_result(const StepRollout& step) {
-  if (Report saved = decode<Report>(step.memory);
-      saved.is_edited && saved.prefix == step.prefix && report_.phase != Phase::failed) {
+  Report saved = decode<Report>(step.memory);
+  const bool is_over = report_.phase == Phase::failed || (saved.awaits_sync && report_.phase != Phase::applying);
+  if (saved.is_edited && saved.prefix == step.prefix && !is_over) {
     saved.started = report_.started;
     saved.resumed_from = report_.resumed_from;
     report_ = std::move(saved);

@@ -36,10 +36,16 @@ TriedGroups newly_tried_groups(const Facts& facts, const Queue& queue) {
 OtherRunsTurns::OtherRunsTurns(const Facts& facts, const Run& run) : facts_(facts), is_late_(&run == &facts.good) {
   if (facts.untried_groups.empty() || run.orders.is_at_once) return;
   const Run& other = is_late_ ? facts.present : facts.good;
+  const bool is_newer_halted = is_late_ && !facts.is_present_good() && other.halt && !other.orders.is_aborted;
+  for (const std::string& group : facts.untried_groups) {
+    if (is_newer_halted && facts.suspect_groups.contains(group_id(other.version, group)))
+      trying_.emplace(group_id(run.version, group), "");
+  }
   const std::string trial = other.trial();
   for (const auto& [name, member] : facts.members) {
     const Phase phase = member.phase_in(trial);
-    if (!member.may_be_up() || !has_begun(phase) || phase == Phase::passed) continue;
+    const bool is_unrecorded_failure = phase == Phase::failed && !other.halt;
+    if (!member.may_be_up() || !(has_begun(phase) || is_unrecorded_failure) || phase == Phase::passed) continue;
     for (const std::string& group : facts.untried_groups) {
       if (member.report.groups.contains(group_id(other.version, group)))
         (phase == Phase::announced ? announced_ : trying_).emplace(group_id(run.version, group), name);
@@ -58,11 +64,13 @@ bool OtherRunsTurns::shares_group(const std::string& name, const MembersByGroup&
 }
 
 void maybe_suspend_urgent_order(Facts& facts) {
-  if (!facts.was_good_urgent) return;
-  const auto needs_turn = [](const auto& entry) {
-    return entry.second.may_be_up() && entry.second.report.fallback == kEmptyVersion;
+  if (!facts.good_hurried_at) return;
+  const auto has_come_later = [ordered_ms = unix_ms_of(*facts.good_hurried_at)](const auto& entry) {
+    const Participant& member = entry.second;
+    return member.may_be_up() && member.report.fallback == kEmptyVersion &&
+           member.report.first_start() > ordered_ms;
   };
-  facts.good.orders.is_at_once = std::ranges::none_of(facts.members, needs_turn);
+  facts.good.orders.is_at_once = std::ranges::none_of(facts.members, has_come_later);
 }
 
 }  // namespace hearsay::services::rollout

@@ -87,9 +87,20 @@ TEST_F(RolloutUntriedGroups, two_versions_do_not_try_the_same_change_at_once) {
   EXPECT_EQ(allowed(), "h");
 }
 
+TEST_F(RolloutUntriedGroups, a_change_that_has_halted_a_newer_version_gets_no_turn_with_the_last_good_one) {
+  add_new_machines("g");
+  facts.present = {.version = "next", .id = "4", .halt = End{.failure = "h: it does not start"}};
+  EXPECT_EQ(judge(facts).late.may_begin, Names{"g"}) << "its group had no turn";
+  facts.suspect_groups = group_ids("next", {"db"});
+  EXPECT_TRUE(judge(facts).late.may_begin.empty());
+}
+
 TEST_F(RolloutUntriedGroups, an_earlier_order_to_hurry_is_not_for_machines_that_come_later) {
-  facts.present.orders.is_at_once = facts.was_good_urgent = true;
+  facts.good_hurried_at = WallTime(5s);
   add_new_machines("gh");
+  maybe_suspend_urgent_order(facts);
+  EXPECT_EQ(allowed(), "gh");
+  report_of("h").started = 6'000;
   maybe_suspend_urgent_order(facts);
   EXPECT_EQ(allowed(), "g");
   set("gh", Presence::departed);
@@ -107,6 +118,9 @@ TEST_F(RolloutUntriedGroups, it_pauses_and_then_halts_if_their_machines_keep_shu
   EXPECT_EQ(allowed(), "h");
   end_in_turn("h");
   EXPECT_EQ(allowed(), "") << "it may be a scale-in";
+  set("i", Phase::announced);
+  EXPECT_EQ(verdict().stage_id, "") << "a machine that has not seen those ends must get no confirmation";
+  set("i", Phase::waiting);
   set("gh", Presence::departed, 31s);
   EXPECT_EQ(allowed(), "i");
   end_in_turn("i");
