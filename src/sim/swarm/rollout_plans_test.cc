@@ -182,13 +182,18 @@ TEST(Swarm, seeds_of_rollouts_that_once_failed_do_not_fail_again) {
     expect_to_hold(with_slow_services(with_early_verdicts(with_final_shutdowns(returning_fleet_plan(seed)))), why);
 }
 
+TEST(Swarm, a_seed_from_before_groups_could_be_vacant_does_not_fail_again) {
+  expect_to_hold(
+      with_groups(with_slow_services(with_early_verdicts(with_final_shutdowns(returning_fleet_plan(1504149))))),
+      "a dead first member lost its place before the only witness of its turn had noticed its silence");
+}
+
 TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
   constexpr std::pair<std::uint64_t, const char*> kFound[] = {
       {1302876, "a halt named a later stage, because members without a report were taken to have passed"},
       {650182, "members that had left restarted as a cluster of their own, and the operator did not join them"},
       {1482264, "a halted file would have passed with another change, because its group had ended"},
       {1492811, "a newcomer passed the end of a member's earlier run on as that of its present one"},
-      {1504149, "a dead first member lost its place before the only witness of its turn had noticed its silence"},
       {1510099, "an agent without a sync forgot an unrecorded failure when the one that had told it restarted"},
       {1535514,
        "a member forgot the stage of its failure when it followed the late turns, so another node guessed it"},
