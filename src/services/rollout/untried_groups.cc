@@ -3,6 +3,28 @@
 #include <algorithm>
 
 namespace hearsay::services::rollout {
+namespace {
+
+// The untried groups that get no turn with the last good version for now. Their change has had its turn at a halt
+// that still stands, or an operator is replacing it. Until a member has prepared the newer version, that may be
+// any.
+std::set<std::string> groups_left_to_newer_version(const Facts& facts) {
+  const Run& newer = facts.present;
+  if (newer.version.empty() || facts.is_present_good() || newer.orders.is_aborted) return {};
+  std::set<std::string> names = facts.untried_groups;
+  if (newer.halt) {
+    std::erase_if(names, [&](const std::string& name) {
+      const std::string in_any_version = group_id("", name);
+      return std::ranges::none_of(facts.suspect_groups,
+                                  [&](const std::string& id) { return id.ends_with(in_any_version); });
+    });
+  } else {
+    for (const std::string& kept : all_group_names(facts)) names.erase(kept);
+  }
+  return names;
+}
+
+}  // namespace
 
 std::set<std::string> groups_left_untried(const Facts& facts, const Queue& queue) {
   // Programs that know nothing of groups cannot tell that a change is gone.
@@ -36,9 +58,8 @@ TriedGroups newly_tried_groups(const Facts& facts, const Queue& queue) {
 OtherRunsTurns::OtherRunsTurns(const Facts& facts, const Run& run) : facts_(facts), is_late_(&run == &facts.good) {
   if (facts.untried_groups.empty() || run.orders.is_at_once) return;
   const Run& other = is_late_ ? facts.present : facts.good;
-  const bool is_newer_halted = is_late_ && !facts.is_present_good() && other.halt && !other.orders.is_aborted;
-  for (const std::string& group : facts.untried_groups) {
-    if (is_newer_halted && facts.suspect_groups.contains(group_id(other.version, group)))
+  if (is_late_) {
+    for (const std::string& group : groups_left_to_newer_version(facts))
       trying_.emplace(group_id(run.version, group), "");
   }
   const std::string trial = other.trial();

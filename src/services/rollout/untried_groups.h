@@ -21,7 +21,8 @@ TriedGroups newly_tried_groups(const Facts& facts, const Queue& queue);
 
 // The last good version and the present one both have an untried change, and each gives it a first stage. So that
 // it is on one member at a time, each waits while the other is being tried in that group. If both announce a turn
-// at once, the late member withdraws. Late members also wait while the present version is halted in that turn.
+// at once, the late member withdraws. Late members also wait while the present version replaces the change, or is
+// halted after a turn of it.
 class OtherRunsTurns {
  public:
   OtherRunsTurns(const Facts& facts, const Run& run);
@@ -37,7 +38,7 @@ class OtherRunsTurns {
   const Facts& facts_;
   const bool is_late_;
   MembersByGroup announced_;
-  MembersByGroup trying_;  // a halt has no name
+  MembersByGroup trying_;  // an empty name stands for the present version
 };
 
 // `resume --all` was meant for the members of its time, and not for machines that come later with an untried

@@ -76,6 +76,8 @@ TEST_F(RolloutUntriedGroups, two_versions_do_not_try_the_same_change_at_once) {
   facts.present = {"next", "4", Plan{"next", "1,50%", {"h", "a", "b", "c", "d", "e", "f", "g"}}};
   report_of("h").groups = group_ids("next", {"db"});
   report_of("h").trial = facts.present.trial();
+  report_of("h").all_groups = {"db"};
+  report_of("h").all_groups_of = "next";
   set("gh", Phase::announced);
   EXPECT_TRUE(judge(facts).late.may_begin.empty());
   EXPECT_EQ(verdict().delayed, Names{"h"});
@@ -85,6 +87,16 @@ TEST_F(RolloutUntriedGroups, two_versions_do_not_try_the_same_change_at_once) {
   EXPECT_TRUE(verdict().rollout.reason.ends_with("is trying that with the last good version"));
   set("g", Phase::passed);
   EXPECT_EQ(allowed(), "h");
+}
+
+TEST_F(RolloutUntriedGroups, a_change_that_is_being_replaced_gets_no_turn) {
+  add_new_machines("g");
+  facts.present = {"next", "4"};
+  report_of("a").all_groups = {"the fix for db"};
+  report_of("a").all_groups_of = "next";
+  EXPECT_TRUE(judge(facts).late.may_begin.empty());
+  report_of("a").all_groups = {"db"};
+  EXPECT_EQ(judge(facts).late.may_begin, Names{"g"});
 }
 
 TEST_F(RolloutUntriedGroups, a_change_that_has_halted_a_newer_version_gets_no_turn_with_the_last_good_one) {

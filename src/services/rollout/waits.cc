@@ -273,8 +273,8 @@ Wait wait_for_share(const JudgedRun& judged) {
 }
 
 Wait wait_for_other_run(const JudgedRun& judged) {
-  return {std::string("it has an untried change for some members, and one of those is trying that with the ") +
-          (judged.is_late ? "newer" : "last good") + " version"};
+  if (judged.is_late) return {"it has an untried change for some members, and those wait for the newer version"};
+  return {"it has an untried change for some members, and one of those is trying that with the last good version"};
 }
 
 // The first rule that fits decides.
