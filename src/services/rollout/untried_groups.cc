@@ -63,13 +63,18 @@ OtherRunsTurns::OtherRunsTurns(const Facts& facts, const Run& run) : facts_(fact
       trying_.emplace(group_id(run.version, group), "");
   }
   const std::string trial = other.trial();
+  const std::string own_trial = run.trial();
   for (const auto& [name, member] : facts.members) {
-    const Phase phase = member.phase_in(trial);
-    const bool is_unrecorded_failure = phase == Phase::failed && !other.halt;
-    if (!member.may_be_up() || !(has_begun(phase) || is_unrecorded_failure) || phase == Phase::passed) continue;
+    const Report& report = member.report;
+    if (!member.may_be_up() || report.trial == own_trial) continue;
+    const bool is_announced = member.phase_in(trial) == Phase::announced;
+    // Its version may be neither of the two any more, because it finishes its first commands in any case.
+    const bool is_unfinished = report.phase == Phase::applying || report.phase == Phase::soaking;
+    const bool has_unrecorded_failure = member.phase_in(trial) == Phase::failed && !other.halt;
+    if (!is_announced && !is_unfinished && !has_unrecorded_failure) continue;
     for (const std::string& group : facts.untried_groups) {
-      if (member.report.groups.contains(group_id(other.version, group)))
-        (phase == Phase::announced ? announced_ : trying_).emplace(group_id(run.version, group), name);
+      if (report.groups.contains(group_id(is_announced ? other.version : report.tried, group)))
+        (is_announced ? announced_ : trying_).emplace(group_id(run.version, group), name);
     }
   }
 }

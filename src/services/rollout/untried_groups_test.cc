@@ -82,6 +82,8 @@ TEST_F(RolloutUntriedGroups, two_versions_do_not_try_the_same_change_at_once) {
   EXPECT_TRUE(judge(facts).late.may_begin.empty());
   EXPECT_EQ(verdict().delayed, Names{"h"});
   set("g", Phase::soaking);
+  report_of("g").tried = "new";
+  report_of("g").trial = facts.good.trial();
   set("h", Phase::waiting);
   EXPECT_EQ(allowed(), "");
   EXPECT_TRUE(verdict().rollout.reason.ends_with("is trying that with the last good version"));

@@ -204,6 +204,8 @@ TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
       {1591079, "new machines all took the change of their group at once, although no member had tried it"},
       {1595465, "a machine that needed no turn after all kept an empty directory as its fallback"},
       {1595493, "a machine left its first turn while the commands failed, and crashed, so another one got it"},
+      {1649692,
+       "a machine was still trying an untried change when the next version became good, and a second got it"},
       {1542343,
        "the simulated syncs named no group for a tagged file, so a machine without it was its first stage"},
   };
