@@ -31,6 +31,7 @@ class SavedRolloutReader {
     keep("good/");
     keep(rollout::kSuspectGroupsFolder);
     keep(rollout::kTriedGroupsFolder);
+    keep(rollout::kLateEndsFolder);
     read_good_keys();
     if (!last.run.empty()) keep_run(last.run, out_.present == out_.good);
     if (out_.present == out_.good) return std::move(out_);

@@ -120,6 +120,7 @@ struct Facts {
   // The names of the groups whose changes the last good version had untried: those that still are, and the others.
   std::set<std::string> untried_groups{};
   std::set<std::string> tried_groups{};
+  std::vector<LateEnd> late_ends{};           // the recorded ones of the last good version's present trial
   std::optional<WallTime> good_hurried_at{};  // by a `resume --all` that is still in force
   // The present version is the last good one without some keys. Known only if its plan gives nobody a place.
   bool only_deletes = false;

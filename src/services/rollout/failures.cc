@@ -103,30 +103,10 @@ std::string how_it_fell_silent(const Participant& member) {
   return " went down" + when;
 }
 
-// Late members have no plan, so only their last reports tell. The version has passed its stages, so an end counts
-// only if the member had turned unhealthy, or had a change that has not.
-std::set<std::string> members_ended_in_late_turn(const JudgedRun& judged) {
-  const Facts& facts = judged.facts;
-  const std::set<std::string> untried = group_ids(judged.run.version, {std::from_range, facts.untried_groups});
-  const auto has_ended_in_stages = [&plan = judged.run.plan](const std::string& name) {
-    return plan && (plan->interrupted.contains(name) || plan->interrupted_last.contains(name));
-  };
-  std::set<std::string> names;
-  for (const auto& [name, member] : facts.members) {
-    const Report& report = member.report;
-    const bool has_ended = !member.is_barred && (member.has_departed() || member.presence == Presence::stopped);
-    if (!has_ended || report.trial != judged.trial || report.stage == 0 || facts.is_good(report.passed)) continue;
-    if (!(is_trying(report.phase) || report.interruptions > 0) || judged.is_skipped(name) ||
-        has_ended_in_stages(name))
-      continue;
-    if (report.has_turned_unhealthy || std::ranges::find_first_of(report.groups, untried) != report.groups.end())
-      names.insert(name);
-  }
-  return names;
-}
-
-std::set<std::string> interrupted_members(const JudgedRun& judged) {
-  return judged.is_late ? members_ended_in_late_turn(judged) : judged.run.plan.value().interrupted;
+// A name is there once for each machine that has had it.
+std::vector<std::string> interrupted_members(const JudgedRun& judged) {
+  if (!judged.is_late) return {std::from_range, judged.run.plan.value().interrupted};
+  return {std::from_range, judged.queue.late_ends | std::views::transform(&LateEnd::member)};
 }
 
 std::size_t shutdown_limit(const JudgedRun& judged) {
@@ -193,12 +173,13 @@ std::optional<End> find_repeated_setback(const JudgedRun& judged) {
 }
 
 std::optional<End> find_repeated_late_shutdown(const JudgedRun& judged) {
-  const std::set<std::string> names = members_ended_in_late_turn(judged);
-  if (names.size() <= shutdown_limit(judged)) return std::nullopt;
+  const std::vector<std::string> machines = interrupted_members(judged);
+  if (machines.size() <= shutdown_limit(judged)) return std::nullopt;
+  const std::set<std::string> names(std::from_range, machines);
   return halt_by(judged, "",
-                 names_in_reason({std::from_range, names}) +
-                     " have shut down while they tried the version; unless it is the cause, machines end before a "
-                     "soak is over");
+                 std::to_string(machines.size()) + " machines have shut down while they tried the version (" +
+                     names_in_reason({std::from_range, names}) +
+                     "); unless it is the cause, machines end before a soak is over");
 }
 
 bool awaits_calm(const JudgedRun& judged) {

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "services/rollout/failures.h"
 #include "services/rollout/first_version.h"
+#include "services/rollout/late_ends.h"
 #include "services/rollout/plan.h"
 #include "services/rollout/stages.h"
 #include "services/rollout/suspect_groups.h"
@@ -109,8 +110,8 @@ class Judge {
     verdict_.course = Course::go_back;
     verdict_.due = Due::halt;
     verdict_.failure = failure;
-    verdict_.failure.suspects =
-        is_late_ ? suspects_of_late_halt(facts_) : suspects_of_halt(facts_, queue_, failure.member);
+    verdict_.failure.suspect_groups =
+        is_late_ ? suspects_of_late_halt(facts_, queue_) : suspects_of_halt(facts_, queue_, failure.member);
     out_.stage = failure.stage;
     say(State::running, "stopping: " + failure.failure);
   }
@@ -130,7 +131,8 @@ class Judge {
   // ---- turns ----
 
   void follow_late_members() {
-    if (!newly_tried_groups(facts_, queue_).groups.empty()) verdict_.due = Due::tried_groups;
+    if (!newly_tried_groups(facts_, queue_).empty() || !unrecorded_late_ends(facts_).empty())
+      verdict_.due = Due::late_turns;
     if (queue_.passed == queue_.order.size()) {
       out_.stages = 0;
       const std::optional<Wait> wait = wait_at_end(judged_);

@@ -37,8 +37,9 @@ struct Verdict {
   std::set<std::string> unheard{};           // they must wait for that
   std::set<std::string> delayed{};           // see OtherRunsTurns::delays
 
-  // The record that the store lacks.
-  enum class Due : std::uint8_t { nothing, plan, halt, good, tried_groups };
+  // The record that the store lacks. `late_turns`: the groups that have passed in those, and the machines that have
+  // ended in them.
+  enum class Due : std::uint8_t { nothing, plan, halt, good, late_turns };
   Due due = Due::nothing;
   End failure{};             // for Due::halt
   std::string lost{};        // a member that this node has seen fall silent during its turn

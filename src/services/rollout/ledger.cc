@@ -5,6 +5,7 @@
 #include "hearsay/kv_signed.h"
 #include "services/kv/questions.h"
 #include "services/rollout/first_version.h"
+#include "services/rollout/late_ends.h"
 #include "services/rollout/plan.h"
 #include "services/rollout/untried_groups.h"
 #include "services/rollout_keys.h"
@@ -155,17 +156,26 @@ ReadRolloutVersion::Answer Ledger::last_good() const {
   return std::nullopt;
 }
 
-std::set<std::string> Ledger::tried_groups() const {
-  std::set<std::string> names;
-  for (const KvEntry& entry : read(ListKv{key(kTriedGroupsFolder)}))
-    names.merge(decode<TriedGroups>(entry.value).groups);
-  return names;
+std::set<std::string> Ledger::groups_in(const char* folder) const {
+  std::set<std::string> groups;
+  for (const KvEntry& entry : read(ListKv{key(folder)})) groups.merge(decode<GroupList>(entry.value).groups);
+  return groups;
+}
+
+std::vector<LateEnd> Ledger::late_ends_in(const std::string& trial) const {
+  std::vector<LateEnd> ends;
+  for (const KvEntry& entry : read(ListKv{key(kLateEndsFolder)})) {
+    auto end = decode<LateEnd>(entry.value);
+    end.recorded_at = entry.version.written();
+    if (end.trial == trial) ends.push_back(std::move(end));
+  }
+  return ends;
 }
 
 ReadUntriedGroups::Answer Ledger::untried_groups() const {
   const GoodVersion good = record<GoodVersion>("last").value_or(GoodVersion{});
   const auto plan = read(ReadKv{key("plan/" + good.run)});
-  return {{std::from_range, still_untried(good, tried_groups())}, plan ? head_of_plan(*plan).stages : ""};
+  return {{std::from_range, still_untried(good, groups_in(kTriedGroupsFolder))}, plan ? head_of_plan(*plan).stages : ""};
 }
 
 // Of two concurrent writes of the orders, one is lost. So each skip, halt and abort has a key of its own, too.
@@ -265,10 +275,8 @@ void Ledger::read_records(Facts& facts, const KvVersion& written) const {
   for (const KvEntry& entry : read(ListKv{key("end/")})) {
     if (const End end = decode<End>(entry.value); end.failure.empty()) facts.once_good.insert(end.version);
   }
-  facts.suspect_groups.clear();
-  for (const KvEntry& entry : read(ListKv{key(kSuspectGroupsFolder)}))
-    facts.suspect_groups.merge(decode<SuspectGroups>(entry.value).groups);
-  facts.tried_groups = tried_groups();
+  facts.suspect_groups = groups_in(kSuspectGroupsFolder);
+  facts.tried_groups = groups_in(kTriedGroupsFolder);
   facts.untried_groups = still_untried(good, facts.tried_groups);
   for (Run* run : {&facts.good, &facts.present}) {
     run->plan = record<Plan>("plan/" + run->id);
@@ -277,6 +285,7 @@ void Ledger::read_records(Facts& facts, const KvVersion& written) const {
     if (run->orders.is_at_once && was_written_since_orders(*run)) run->orders.is_at_once = false;
     if (!run->halt && run->version == facts.present.version) run->halt = halt_of_other_run(*run, written);
   }
+  facts.late_ends = late_ends_in(facts.good.trial());
   facts.good_hurried_at.reset();
   if (const auto orders = read(ReadKv{key("orders/" + good.run)}); orders && facts.good.orders.is_at_once)
     facts.good_hurried_at = orders->version.written();
@@ -325,10 +334,7 @@ std::vector<KvChange> Ledger::delete_old_runs(const Facts& facts) const {
   const auto all = plans();
   for (std::size_t place = kRunsKept - 1; place < all.size(); ++place) {
     if (all[place].key == facts.good.id) continue;  // late members still follow it
-    for (const char* kind : {"plan/", "orders/", "end/", "halt/"}) {
-      for (const KvEntry& entry : read(ListKv{.prefix = key(kind + all[place].key), .values = false}))
-        changes.push_back({entry.key});
-    }
+    for (const char* kind : {"plan/", "orders/", "end/", "halt/"}) delete_folder(kind + all[place].key, changes);
   }
   return changes;
 }
@@ -346,11 +352,17 @@ std::vector<KvChange> Ledger::copy_present() const {
   return changes;
 }
 
-// Its key is a hash, so that a concurrent halt by another member does not replace it.
-void Ledger::add_suspect_groups(const End& halt, std::vector<KvChange>& changes) const {
-  if (halt.suspects.groups.empty()) return;
-  const std::string text = encode(halt.suspects);
-  changes.push_back({key(kSuspectGroupsFolder + id_of({text})), text});
+KvChange Ledger::addition_to(const char* folder, const std::string& record) const {
+  return {key(folder + id_of({record})), record};
+}
+
+void Ledger::add_groups(const char* folder, const std::set<std::string>& groups,
+                        std::vector<KvChange>& changes) const {
+  if (!groups.empty()) changes.push_back(addition_to(folder, encode(GroupList{groups})));
+}
+
+void Ledger::delete_folder(const std::string& folder, std::vector<KvChange>& changes) const {
+  for (const KvEntry& entry : read(ListKv{.prefix = key(folder), .values = false})) changes.push_back({entry.key});
 }
 
 std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, const Verdict& verdict) const {
@@ -371,7 +383,7 @@ std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, cons
     case Verdict::Due::halt:
       changes = {{key("halt/" + run.trial()), encode(verdict.failure)},
                  {key("end/" + run.id), encode(verdict.failure)}};
-      add_suspect_groups(verdict.failure, changes);
+      add_groups(kSuspectGroupsFolder, verdict.failure.suspect_groups, changes);
       break;
     case Verdict::Due::good:
       changes = copy_present();
@@ -382,20 +394,18 @@ std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, cons
         changes.push_back(
             {key("end/" + run.id), encode(End{run.orders.attempt, verdict.rollout.stage, "", run.version})});
       }
-      // Their changes have passed now, or were taken back.
-      for (const KvEntry& entry : read(ListKv{.prefix = key(kSuspectGroupsFolder), .values = false}))
-        changes.push_back({entry.key});
+      delete_folder(kSuspectGroupsFolder, changes);  // their changes have passed now, or were taken back
       changes.push_back(
           {key("last"), encode(GoodVersion{run.version, run.id, groups_left_untried(facts, verdict.queue)})});
-      for (const KvEntry& entry : read(ListKv{.prefix = key(kTriedGroupsFolder), .values = false}))
-        changes.push_back({entry.key});
+      delete_folder(kTriedGroupsFolder, changes);
+      delete_folder(kLateEndsFolder, changes);
       break;
-    case Verdict::Due::tried_groups: {
+    case Verdict::Due::late_turns:
       // Not in "last", because that write could replace the record of a newer version.
-      const std::string text = encode(newly_tried_groups(facts, verdict.queue));
-      changes = {{key(kTriedGroupsFolder + id_of({text})), text}};
+      add_groups(kTriedGroupsFolder, newly_tried_groups(facts, verdict.queue), changes);
+      for (const LateEnd& end : unrecorded_late_ends(facts))
+        changes.push_back(addition_to(kLateEndsFolder, encode(end)));
       break;
-    }
   }
   return split_into_writes(std::move(changes));
 }
@@ -409,7 +419,7 @@ WriteKv Ledger::write_for(const Run& before, const Run& after) const {
   }
   // Also if it is repeated, because only a write with a halt gets the reserve of a full disk.
   if (after.halt && after.orders.is_aborted) {
-    add_suspect_groups(*after.halt, changes);
+    add_groups(kSuspectGroupsFolder, after.halt->suspect_groups, changes);
     End abort = *after.halt;
     abort.attempt = after.orders.attempt;
     abort.is_abort = true;

@@ -54,7 +54,8 @@ class Ledger {
   }
   template <class Record>
   std::optional<Record> record(const std::string& rest) const;
-  std::set<std::string> tried_groups() const;
+  std::set<std::string> groups_in(const char* folder) const;
+  std::vector<LateEnd> late_ends_in(const std::string& trial) const;
   bool has_keys_under(const std::string& folder) const;
   Values values_under(const std::string& prefix) const;
   // The latest first. Each key is that of its run.
@@ -71,7 +72,9 @@ class Ledger {
   std::optional<End> halt_of_other_run(const Run& run, const KvVersion& written) const;
   std::vector<KvChange> delete_old_runs(const Facts& facts) const;
   std::vector<KvChange> copy_present() const;
-  void add_suspect_groups(const End& halt, std::vector<KvChange>& changes) const;
+  KvChange addition_to(const char* folder, const std::string& record) const;
+  void add_groups(const char* folder, const std::set<std::string>& groups, std::vector<KvChange>& changes) const;
+  void delete_folder(const std::string& folder, std::vector<KvChange>& changes) const;
 
   const ServiceRegistry& services_;
   const std::string prefix_;

@@ -35,7 +35,7 @@ Result<Run> after_abort(Run run, const Facts& facts) {
     run.halt = End{.attempt = run.orders.attempt,
                    .failure = "an operator has stopped it",
                    .version = run.version,
-                   .suspects = suspects_of_abort(facts)};
+                   .suspect_groups = suspects_of_abort(facts)};
   // The history, and the deletion of old records, go by the plans.
   if (!run.plan) run.plan = make_plan(facts);
   return run;

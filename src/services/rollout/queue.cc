@@ -5,6 +5,7 @@
 #include <iterator>
 #include <set>
 
+#include "services/rollout/late_ends.h"
 #include "services/rollout/stages.h"
 
 namespace hearsay::services::rollout {
@@ -298,6 +299,7 @@ Queue late_queue(const Facts& facts) {
   std::stable_partition(queue.order.begin(), queue.order.end(),
                         [&](const std::string& name) { return !facts.member(name).report.is_held_up; });
   arrange(queue, facts, run, run.plan ? run.plan->stages : common_stages(facts));
+  queue.late_ends = counted_late_ends(facts);
   return queue;
 }
 

@@ -25,6 +25,7 @@ struct Queue {
   std::size_t begun = 0;  // with those that have passed
   Duration stage_age{};   // since the last member of the stage before has passed
   Groups groups{};
+  std::vector<LateEnd> late_ends{};  // for late members: see counted_late_ends()
 
   // Those that should get the version, also outside the queue, and those of them that are up.
   std::vector<std::string> counted{};

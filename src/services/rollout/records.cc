@@ -123,10 +123,10 @@ template std::string encode(Plan);
 template Plan decode(std::string_view);
 template std::string encode(Orders);
 template Orders decode(std::string_view);
-template std::string encode(SuspectGroups);
-template SuspectGroups decode(std::string_view);
-template std::string encode(TriedGroups);
-template TriedGroups decode(std::string_view);
+template std::string encode(GroupList);
+template GroupList decode(std::string_view);
+template std::string encode(LateEnd);
+template LateEnd decode(std::string_view);
 template std::string encode(End);
 template End decode(std::string_view);
 

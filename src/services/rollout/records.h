@@ -305,18 +305,32 @@ struct Orders {
   }
 };
 
-// The groups whose changes may have stopped a version, as in Report::groups (suspect_groups.h).
-inline constexpr const char* kSuspectGroupsFolder = "suspect/";
-struct SuspectGroups {
+// Any member may add a record to these folders at any time. The key of each is a hash of its text, so that a
+// concurrent one does not replace it. They are about the time since the last good version, and go with that.
+inline constexpr const char* kSuspectGroupsFolder = "suspect/";  // GroupList, as in Report::groups
+inline constexpr const char* kTriedGroupsFolder = "tried/";      // GroupList, as in GoodVersion::untried_groups
+inline constexpr const char* kLateEndsFolder = "late-end/";      // LateEnd
+
+struct GroupList {
   std::set<std::string> groups{};
   void each(auto field) { field("group", groups); }
 };
 
-// The names of those in GoodVersion::untried_groups that have passed since.
-inline constexpr const char* kTriedGroupsFolder = "tried/";
-struct TriedGroups {
-  std::set<std::string> groups{};
-  void each(auto field) { field("group", groups); }
+// A machine that has shut down in its turn among the late members (late_ends.h).
+struct LateEnd {
+  std::string trial{};
+  std::string member{};
+  std::uint64_t first_start = 0;           // tells it from other machines with that name
+  std::set<std::string> untried_groups{};  // the names of those that it was in
+  bool had_turned_unhealthy = false;
+  WallTime recorded_at{};  // the time of its key
+  void each(auto field) {
+    field("trial", trial);
+    field("member", member);
+    field("first_start", first_start);
+    field("untried_group", untried_groups);
+    field("unhealthy", had_turned_unhealthy);
+  }
 };
 
 // How an attempt has ended.
@@ -329,7 +343,7 @@ struct End {
   bool is_by_silence = false;  // that member went down, and has reported no failure
   bool is_partial = false;     // a restore has written only a part of the version
   bool is_abort = false;
-  SuspectGroups suspects{};  // they get a record of their own, which outlasts the history
+  std::set<std::string> suspect_groups{};  // they get a record of their own, which outlasts the history
   // Only a `resume` ends an abort. A skip may begin another attempt if its agent has not heard of the abort.
   bool is_abort_in_force(const Orders& orders) const {
     return is_abort && attempt + orders.attempts_by_skip >= orders.attempt;

@@ -6,7 +6,7 @@
 
 namespace hearsay::services::rollout {
 
-SuspectGroups suspects_of_halt(const Facts& facts, const Queue& queue, const std::string& failed) {
+std::set<std::string> suspects_of_halt(const Facts& facts, const Queue& queue, const std::string& failed) {
   const Run& run = facts.present;
   std::set<std::string> groups = facts.member(failed).report.groups;
   const auto add_unproven = [&](const auto& ids) {
@@ -25,10 +25,10 @@ SuspectGroups suspects_of_halt(const Facts& facts, const Queue& queue, const std
     add_unproven(run.plan->interrupted_groups | std::views::keys);
   }
   std::erase_if(groups, [&](const std::string& id) { return !id.starts_with(run.version); });
-  return {groups};
+  return groups;
 }
 
-SuspectGroups suspects_of_late_halt(const Facts& facts) {
+std::set<std::string> suspects_of_late_halt(const Facts& facts, const Queue& queue) {
   const Run& run = facts.good;
   const std::set<std::string> untried = group_ids(run.version, {std::from_range, facts.untried_groups});
   std::set<std::string> groups;
@@ -36,10 +36,12 @@ SuspectGroups suspects_of_late_halt(const Facts& facts) {
     if (member.stage_in(run.trial()) != 0)
       std::ranges::set_intersection(member.report.groups, untried, std::inserter(groups, groups.end()));
   }
-  return {groups};
+  for (const LateEnd& end : queue.late_ends)
+    groups.merge(group_ids(run.version, {std::from_range, end.untried_groups}));
+  return groups;
 }
 
-SuspectGroups suspects_of_abort(const Facts& facts) {
+std::set<std::string> suspects_of_abort(const Facts& facts) {
   std::set<std::string> groups;
   for (const auto& [name, member] : facts.members) groups.insert_range(member.report.groups);
   if (const auto& plan = facts.present.plan) {
@@ -47,7 +49,7 @@ SuspectGroups suspects_of_abort(const Facts& facts) {
     groups.insert_range(plan->missed_groups | std::views::keys);
   }
   std::erase_if(groups, [&](const std::string& id) { return !id.starts_with(facts.present.version); });
-  return {groups};
+  return groups;
 }
 
 bool awaits_suspect_group(const Facts& facts, const Queue& queue) {

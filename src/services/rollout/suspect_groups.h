@@ -12,11 +12,11 @@
 namespace hearsay::services::rollout {
 
 // For the present version, as it is halted. `failed` is the member that has halted it, or empty.
-SuspectGroups suspects_of_halt(const Facts& facts, const Queue& queue, const std::string& failed);
+std::set<std::string> suspects_of_halt(const Facts& facts, const Queue& queue, const std::string& failed);
 // For the last good version: its untried changes that have had their turn.
-SuspectGroups suspects_of_late_halt(const Facts& facts);
+std::set<std::string> suspects_of_late_halt(const Facts& facts, const Queue& queue);
 // An operator may have seen a fault in any of its changes, also in one that has passed its checks.
-SuspectGroups suspects_of_abort(const Facts& facts);
+std::set<std::string> suspects_of_abort(const Facts& facts);
 
 // Whether the present version has a suspect change that has yet to pass. An operator who resumes a version has
 // decided on its own changes, so only other versions count.

@@ -26,9 +26,9 @@ TEST_F(RolloutSuspectGroups, a_halt_names_the_groups_that_had_a_turn_and_an_abor
   facts.members.at("b").report.groups = group_ids("new", {"web"});
   facts.members.at("f").report.groups = group_ids("new", {"untried"});
   const auto aborted = run_after({"web/", ControlRollout::Action::abort}, facts, verdict()).value();
-  EXPECT_EQ(aborted.halt.value().suspects.groups, group_ids("new", {"proven", "untried", "web"}));
+  EXPECT_EQ(aborted.halt.value().suspect_groups, group_ids("new", {"proven", "untried", "web"}));
   begin_in_group("c", "db", Phase::failed);
-  EXPECT_EQ(verdict().failure.suspects.groups, group_ids("new", {"db", "web"}));
+  EXPECT_EQ(verdict().failure.suspect_groups, group_ids("new", {"db", "web"}));
 }
 
 TEST_F(RolloutSuspectGroups, a_version_with_such_a_change_is_blocked_until_a_new_machine_has_passed) {

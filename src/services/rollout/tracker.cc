@@ -256,7 +256,7 @@ void Tracker::note_duty(const Context& context) {
              is_revision ? encode(facts_.present.plan.value_or(Plan{})) : ""});
   if (duty_ != duty) duty_since_ = next_write_ = now;
   duty_ = duty;
-  // Without the record of tried groups, new machines only go on taking turns.
+  // Without the records of late turns, the members go by the reports.
   const bool is_needed = verdicts_.present.due != Verdict::Due::nothing || verdicts_.late.due == Verdict::Due::halt;
   if (!is_needed || now - duty_since_ <= kUnwrittenMax || facts_.shown().halt) return;
   Verdict& verdict = facts_.is_present_good() ? verdicts_.late : verdicts_.present;

@@ -40,8 +40,8 @@ std::set<std::string> groups_left_untried(const Facts& facts, const Queue& queue
   return names;
 }
 
-TriedGroups newly_tried_groups(const Facts& facts, const Queue& queue) {
-  TriedGroups tried;
+std::set<std::string> newly_tried_groups(const Facts& facts, const Queue& queue) {
+  std::set<std::string> tried;
   if (facts.untried_groups.empty()) return tried;
   // Not by their phases, because the last late member is waiting again as soon as it has passed.
   std::set<std::string> passed;
@@ -50,7 +50,7 @@ TriedGroups newly_tried_groups(const Facts& facts, const Queue& queue) {
   }
   for (const std::string& name : facts.untried_groups) {
     const std::string id = group_id(facts.good.version, name);
-    if (passed.contains(id) && !queue.groups.is_in_first_stage(id)) tried.groups.insert(name);
+    if (passed.contains(id) && !queue.groups.is_in_first_stage(id)) tried.insert(name);
   }
   return tried;
 }

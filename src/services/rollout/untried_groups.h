@@ -17,7 +17,7 @@ namespace hearsay::services::rollout {
 // For the record of the present version, as it becomes good. `queue` is that of its stages.
 std::set<std::string> groups_left_untried(const Facts& facts, const Queue& queue);
 // Those of Facts::untried_groups that have passed by now. `queue` is that of the late members.
-TriedGroups newly_tried_groups(const Facts& facts, const Queue& queue);
+std::set<std::string> newly_tried_groups(const Facts& facts, const Queue& queue);
 
 // The last good version and the present one both have an untried change, and each gives it a first stage. So that
 // it is on one member at a time, each waits while the other is being tried in that group. If both announce a turn

@@ -1,6 +1,7 @@
 #include "services/rollout/untried_groups.h"
 
 #include "services/rollout/fleet_test.h"
+#include "services/rollout/late_ends.h"
 
 namespace hearsay::services::rollout::test {
 
@@ -17,11 +18,12 @@ class RolloutUntriedGroups : public RolloutFleet {
   void add_new_machines(const std::string& names) {
     finish("abcdef");
     facts.untried_groups = {"db"};
-    for (const char name : names) {
-      facts.members[{name}] = facts.members.at("a");
-      report_of({name}).has = report_of({name}).fallback = kEmptyVersion;
-      report_of({name}).groups = group_ids("new", {"db"});
-    }
+    for (const char name : names) add_new_machine({name});
+  }
+  void add_new_machine(const std::string& name) {
+    facts.members[name] = facts.members.at("a");
+    report_of(name).has = report_of(name).fallback = kEmptyVersion;
+    report_of(name).groups = group_ids("new", {"db"});
   }
 };
 
@@ -44,8 +46,8 @@ TEST_F(RolloutUntriedGroups, new_machines_take_turns_until_one_has_passed) {
   EXPECT_EQ(verdict().due, Verdict::Due::nothing);
   set("g", Phase::passed);
   report_of("g").passed = "new";
-  EXPECT_EQ(verdict().due, Verdict::Due::tried_groups);
-  EXPECT_EQ(newly_tried_groups(facts, verdict().queue).groups, Names{"db"});
+  EXPECT_EQ(verdict().due, Verdict::Due::late_turns);
+  EXPECT_EQ(newly_tried_groups(facts, verdict().queue), Names{"db"});
 }
 
 TEST_F(RolloutUntriedGroups, a_first_stage_of_two_needs_two_passes) {
@@ -139,11 +141,62 @@ TEST_F(RolloutUntriedGroups, it_pauses_and_then_halts_if_their_machines_keep_shu
   EXPECT_EQ(allowed(), "i");
   end_in_turn("i");
   ASSERT_EQ(verdict().due, Verdict::Due::halt);
-  EXPECT_EQ(verdict().failure.suspects.groups, group_ids("new", {"db"}));
+  EXPECT_EQ(verdict().failure.suspect_groups, group_ids("new", {"db"}));
   facts.untried_groups.clear();
   EXPECT_EQ(allowed(), "j") << "ends alone say nothing against changes that have passed";
   for (const char* name : {"g", "h", "i"}) report_of(name).has_turned_unhealthy = true;
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+// Each machine gets the name "g", and the cluster has forgotten the one before.
+class RolloutLateEnds : public RolloutUntriedGroups {
+ protected:
+  void end_next_machine(bool has_turned_unhealthy) {
+    add_new_machine("g");
+    report_of("g").started = facts.late_ends.size() + 1;
+    report_of("g").stage = report_of("g").interruptions = 1;
+    report_of("g").has_turned_unhealthy = has_turned_unhealthy;
+    set("g", Presence::departed);
+  }
+  void record_and_forget() {
+    ASSERT_EQ(verdict().due, Verdict::Due::late_turns);
+    facts.late_ends.append_range(unrecorded_late_ends(facts));
+    EXPECT_EQ(verdict().due, Verdict::Due::nothing);
+    facts.members.erase("g");
+  }
+  void end_three_machines(bool have_turned_unhealthy) {
+    for (int recorded = 0; recorded < 2; ++recorded) {
+      end_next_machine(have_turned_unhealthy);
+      record_and_forget();
+    }
+    end_next_machine(have_turned_unhealthy);
+  }
+};
+
+TEST_F(RolloutLateEnds, count_for_as_long_as_the_change_is_untried) {
+  add_new_machines("");
+  end_three_machines(false);
+  facts.wall_time += 100h;
+  ASSERT_EQ(verdict().due, Verdict::Due::halt);
+  EXPECT_TRUE(verdict().failure.failure.starts_with("3 machines have shut down while they tried the version (g)"));
+  facts.untried_groups.clear();
+  EXPECT_EQ(verdict().due, Verdict::Due::nothing);
+}
+
+TEST_F(RolloutLateEnds, of_unhealthy_machines_count_for_an_hour) {
+  finish("abcdef");
+  end_three_machines(true);
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+  facts.wall_time += kUnhealthyEndCounted;
+  EXPECT_EQ(verdict().due, Verdict::Due::late_turns);
+}
+
+TEST_F(RolloutLateEnds, do_not_count_while_the_machine_is_back) {
+  add_new_machines("");
+  end_three_machines(false);
+  facts.late_ends.append_range(unrecorded_late_ends(facts));
+  set("g", Presence::up);
+  EXPECT_EQ(counted_late_ends(facts).size(), 2U);
 }
 
 }  // namespace hearsay::services::rollout::test
