@@ -57,36 +57,40 @@ std::set<std::string> newly_tried_groups(const Facts& facts, const Queue& queue)
 
 OtherRunsTurns::OtherRunsTurns(const Facts& facts, const Run& run) : facts_(facts), is_late_(&run == &facts.good) {
   if (facts.untried_groups.empty() || run.orders.is_at_once) return;
-  const Run& other = is_late_ ? facts.present : facts.good;
-  if (is_late_) {
-    for (const std::string& group : groups_left_to_newer_version(facts))
-      trying_.emplace(group_id(run.version, group), "");
-  }
-  const std::string trial = other.trial();
-  const std::string own_trial = run.trial();
+  const std::string trial = run.trial();
   for (const auto& [name, member] : facts.members) {
-    const Report& report = member.report;
-    if (!member.may_be_up() || report.trial == own_trial) continue;
-    const bool is_announced = member.phase_in(trial) == Phase::announced;
-    // Its version may be neither of the two any more, because it finishes its first commands in any case.
-    const bool is_unfinished = report.phase == Phase::applying || report.phase == Phase::soaking;
-    const bool has_unrecorded_failure = member.phase_in(trial) == Phase::failed && !other.halt;
-    if (!is_announced && !is_unfinished && !has_unrecorded_failure) continue;
-    for (const std::string& group : facts.untried_groups) {
-      if (report.groups.contains(group_id(is_announced ? other.version : report.tried, group)))
-        (is_announced ? announced_ : trying_).emplace(group_id(run.version, group), name);
-    }
+    if (member.may_be_up() && member.report.trial != trial)
+      note_use_by(name, run, is_late_ ? facts.present : facts.good);
   }
+  if (is_late_)
+    left_to_newer_version_ = group_ids(run.version, {std::from_range, groups_left_to_newer_version(facts)});
+}
+
+void OtherRunsTurns::note_use_by(const std::string& name, const Run& run, const Run& other) {
+  const Report& report = facts_.member(name).report;
+  const auto add = [&](const std::string& version, MembersByGroup& users) {
+    for (const std::string& group : facts_.untried_groups) {
+      if (report.groups.contains(group_id(version, group))) users.emplace(group_id(run.version, group), name);
+    }
+  };
+  // Its version may be neither of the two any more, because it finishes its first commands in any case.
+  if (report.phase == Phase::applying || report.phase == Phase::soaking) return add(report.tried, trying_);
+  if (report.phase == Phase::waiting || report.trial != other.trial()) return;
+  if (report.phase == Phase::announced) add(other.version, announced_);
+  if (report.phase == Phase::failed && !other.halt) add(report.tried, trying_);  // until the halt is recorded
 }
 
 bool OtherRunsTurns::holds_back(const std::string& name) const {
-  return shares_group(name, trying_) || (is_late_ && shares_group(name, announced_));
+  const std::set<std::string>& groups = facts_.member(name).report.groups;
+  const bool is_left_to_newer = std::ranges::find_first_of(groups, left_to_newer_version_) != groups.end();
+  return is_in_use_by_another(name, trying_) || (is_late_ && is_in_use_by_another(name, announced_)) ||
+         is_left_to_newer;
 }
 
-bool OtherRunsTurns::shares_group(const std::string& name, const MembersByGroup& others) const {
+bool OtherRunsTurns::is_in_use_by_another(const std::string& name, const MembersByGroup& users) const {
   const std::set<std::string>& groups = facts_.member(name).report.groups;
   return std::ranges::any_of(
-      others, [&](const auto& entry) { return entry.second != name && groups.contains(entry.first); });
+      users, [&](const auto& entry) { return entry.second != name && groups.contains(entry.first); });
 }
 
 void maybe_suspend_urgent_order(Facts& facts) {

@@ -19,30 +19,37 @@ std::set<std::string> groups_left_untried(const Facts& facts, const Queue& queue
 // Those of Facts::untried_groups that have passed by now. `queue` is that of the late members.
 std::set<std::string> newly_tried_groups(const Facts& facts, const Queue& queue);
 
-// The last good version and the present one both have an untried change, and each gives it a first stage. So that
-// it is on one member at a time, each waits while the other is being tried in that group. If both announce a turn
-// at once, the late member withdraws. Late members also wait while the present version replaces the change, or is
-// halted after a turn of it.
+// The last good version and the present one may both have an untried change, and each gives it a first stage. So
+// that it is on one machine at a time, a run must not begin a turn in a group that is in use elsewhere:
+//
+//   the group is                                   present version      late members
+//   being tried with another version               no turn              no turn
+//   announced with the other version               keeps it, but waits  no turn
+//   being replaced, or was tried at a halt         -                    no turn
 class OtherRunsTurns {
  public:
   OtherRunsTurns(const Facts& facts, const Run& run);
   // This member gets no turn in the run.
   bool holds_back(const std::string& name) const;
   // It keeps its turn, but must not begin yet.
-  bool delays(const std::string& name) const { return shares_group(name, announced_); }
+  bool delays(const std::string& name) const { return is_in_use_by_another(name, announced_); }
 
  private:
-  using MembersByGroup = std::multimap<std::string, std::string>;  // by the group's id in this run
-  bool shares_group(const std::string& name, const MembersByGroup& others) const;
+  // All groups have their ids of this run.
+  using MembersByGroup = std::multimap<std::string, std::string>;
+  void note_use_by(const std::string& name, const Run& run, const Run& other);
+  bool is_in_use_by_another(const std::string& name, const MembersByGroup& users) const;
 
   const Facts& facts_;
   const bool is_late_;
+  MembersByGroup trying_;
   MembersByGroup announced_;
-  MembersByGroup trying_;  // an empty name stands for the present version
+  std::set<std::string> left_to_newer_version_;
 };
 
 // `resume --all` was meant for the members of its time, and not for machines that come later with an untried
-// change. So it is suspended while they wait, unless it is given again. REQUIRES: the members are up to date.
+// change. So it is suspended while they wait, unless it is given again. A skip in that time ends it, because
+// writing the orders would otherwise renew it. REQUIRES: the members are up to date.
 void maybe_suspend_urgent_order(Facts& facts);
 
 }  // namespace hearsay::services::rollout
