@@ -311,7 +311,8 @@ class StagedVersions final : public Feature {
     machine.sync.emplace(machine, StepRollout{.prefix = kRolledPrefix,
                                               .stages = kRolloutStages,
                                               .soak = agents_.plan().rollout_soak,
-                                              .memory = machine.directory.memory});
+                                              .memory = machine.directory.memory,
+                                              .process = machine.is_boot_script ? "" : "sync"});
   }
 
   void end_boot_script(Place place) {
@@ -332,7 +333,7 @@ class StagedVersions final : public Feature {
     if (!is_set_up(place)) return agents_.later(place, kStepPause, [this, place] { step(place); });
     ask_for_status(place);
     StepRollout next = machine.sync->next_step();
-    machine.add_health(next);
+    if (!machine.is_boot_script) machine.add_health(next);
     const bool is_broken = next.unhealthy == kBrokenService;
     agents_.ask(place, next, [this, place, is_broken, &machine](const CommandDone& done) {
       if (!machine.sync) return;
