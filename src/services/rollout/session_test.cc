@@ -530,6 +530,33 @@ TEST_F(BootingMachine, tries_the_next_version_when_its_time_is_over) {
   EXPECT_EQ(machine.applied["new"], 1);
 }
 
+// Member a is new, and its boot script has got a turn with a change that is untried.
+class BootScriptInTurn : public RolloutSession {
+ protected:
+  BootScriptInTurn() {
+    finish("bcdef");
+    facts.untried_groups = {"db"};
+    machine = {};
+    machine.readiness = {.groups = {"db"}, .all_groups = {"db"}};
+    machine.present.clear();
+    reboot();
+    for (int second = 0; second < 10 && !sync->has_fetched(); ++second) run(1);
+    session->step(now, sync->hand_over(), facts, judge(facts));
+    own() = session->report();
+  }
+};
+
+TEST_F(BootScriptInTurn, halts_the_change_if_no_sync_follows_in_the_time_of_a_task) {
+  EXPECT_EQ(machine.present, "new");
+  EXPECT_EQ(verdict().due, Verdict::Due::nothing);
+  EXPECT_EQ(session->deadline(), now + StepRollout{}.task_max);
+  session->on_silence("new");
+  own() = session->report();
+  ASSERT_EQ(verdict().due, Verdict::Due::halt);
+  EXPECT_EQ(verdict().failure.failure,
+            "a: its boot script has fetched the version, but no sync with --stages has followed");
+}
+
 // Member a is the only one, and "new" was there before its sync.
 class FirstVersion : public RolloutSession {
  protected:

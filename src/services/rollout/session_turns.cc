@@ -56,7 +56,7 @@ void Session::begin_without_turn(const Input& in, const Run& run) {
   report_.is_late = report_.is_new = true;
   // If the version kills this member, the others must know that it had begun.
   if (!in.facts.is_alone) heard_at_ = later(in.now, kAnnouncement);
-  had_contact_ = false;
+  had_contact_ = has_boot_script_fetched_ = false;
 }
 
 void Session::follow_verdicts(const Input& in) {
