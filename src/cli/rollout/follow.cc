@@ -13,6 +13,7 @@
 #include "cli/rollout/halted_changes.h"
 #include "cli/rollout/holders.h"
 #include "cli/rollout/progress.h"
+#include "cli/rollout/status.h"
 #include "cli/rollout/summary.h"
 #include "console/interrupts.h"
 #include "hearsay/holders.h"
@@ -28,14 +29,6 @@ constexpr std::chrono::seconds kOldFailuresMax{3};
 // For this long, a write that was made just before on another agent may still arrive.
 constexpr std::chrono::seconds kEarlierWritesMax{3};
 constexpr int kFollowPauseMs = 250;
-
-Result<api::Rollout> ask_rollout_status(const ApiClient& client, const std::string& prefix) {
-  const auto all = client.call(api::kListRollouts, {prefix});
-  if (!all) return Failure(all.error());
-  if (all->rollouts.empty() || all->rollouts[0].now.prefix != prefix)
-    return fail(Errc::not_found, "no member takes part in " + prefix + " any more");
-  return all->rollouts[0];
-}
 
 // Follows one version of one prefix.
 class FollowedRollout {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cli/rollout/status.h"
 #include "runtime/disk/file.h"
 #include "services/rollout/records.h"
 
@@ -26,11 +27,8 @@ Outcome<api::RolloutValues> ask_for_last_good(const ApiClient& client, const Sta
 }
 
 bool is_first_version_unproven(const ApiClient& client, const StagedSource& source) {
-  const auto all = client.call(api::kListRollouts, {source.prefix});
-  if (!all || all->rollouts.empty()) return false;
-  const api::Rollout& rollout = all->rollouts.front();
-  return rollout.now.prefix == source.prefix && rollout.good.empty() &&
-         rollout.cause != name_of(Rollout::Cause::incomplete);
+  const auto rollout = ask_rollout_status(client, source.prefix);
+  return rollout && rollout->good.empty() && rollout->cause != name_of(Rollout::Cause::incomplete);
 }
 
 // Waits for the agent to be complete, and for the contents of files.

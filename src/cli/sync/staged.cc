@@ -7,6 +7,7 @@
 #include "agent/handlers/orphans.h"
 #include "base/duration_text.h"
 #include "cli/kv/copy.h"
+#include "cli/rollout/status.h"
 #include "cli/sync/health.h"
 #include "runtime/disk/file.h"
 #include "runtime/net/clock.h"
@@ -142,8 +143,8 @@ class SyncedMachine final : public services::rollout::Machine {
   // Templates that have passed their stages only lack something, such as a service that is still to be registered.
   bool is_to_blame(const std::string& version, const Error& error) const {
     if (error.code == Errc::unreachable) return false;
-    const auto all = client_.call(api::kListRollouts, {source_.prefix});
-    return !all || all->rollouts.empty() || all->rollouts.front().good != version;
+    const auto rollout = ask_rollout_status(client_, source_.prefix);
+    return !rollout || rollout->good != version;
   }
 
   const ApiClient& client_;
@@ -238,13 +239,22 @@ bool wait_for_next_step(const ApiClient& client, const StagedSource& source, con
 }
 
 // A boot script that waits would otherwise show no sign of life, even if the turns are halted.
-void tell_of_rollout(const ApiClient& client, const StagedSource& source, DirSync& sync, std::string& told) {
-  const auto all = client.call(api::kListRollouts, {source.prefix});
-  if (!all || all->rollouts.empty() || all->rollouts.front().now.prefix != source.prefix) return;
-  const api::Rollout& rollout = all->rollouts.front();
-  if (rollout.now.state != name_of(Rollout::State::done) && std::exchange(told, rollout.line) != rollout.line)
-    sync.print_message(rollout.line);
-}
+class RolloutNews {
+ public:
+  void maybe_print(const ApiClient& client, const StagedSource& source, DirSync& sync) {
+    constexpr std::chrono::seconds kPause{2};  // the status lists all members
+    const auto now = std::chrono::steady_clock::now();
+    if (now < next_look_) return;
+    next_look_ = now + kPause;
+    const auto rollout = ask_rollout_status(client, source.prefix);
+    if (!rollout || rollout->now.state == name_of(Rollout::State::done)) return;
+    if (std::exchange(printed_, rollout->line) != rollout->line) sync.print_message(rollout->line);
+  }
+
+ private:
+  std::string printed_;
+  std::chrono::steady_clock::time_point next_look_{};
+};
 
 // With --once, it ends when the directory has its first files. Returns the exit status.
 int take_part(const SyncOptions& options, StepRollout first, const StagedSource& source, DirSync& sync,
@@ -265,7 +275,7 @@ int take_part(const SyncOptions& options, StepRollout first, const StagedSource&
   Follower follower(machine, first);
   net::SystemClock clock;
   bool has_begun = false;
-  std::string told_state;
+  RolloutNews news;
   for (std::string told;;) {
     if (agent::inherits_orphans()) agent::reap_orphans();
     StepRollout step = follower.next_step();
@@ -288,7 +298,7 @@ int take_part(const SyncOptions& options, StepRollout first, const StagedSource&
                          ", or the rollout halts, because nobody watches these files");
       return kDone;
     }
-    if (options.once) tell_of_rollout(*client, source, sync, told_state);
+    if (options.once) news.maybe_print(*client, source, sync);
     const std::string error = has_worked ? "" : describe(has_worked.error());
     if (!error.empty() && error != told) sync.print_message("waiting: " + error);
     told = error;
