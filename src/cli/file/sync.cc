@@ -20,6 +20,7 @@
 #include "runtime/net/seal.h"
 #include "runtime/transfer/hashing.h"
 #include "runtime/transfer/local_file.h"
+#include "services/rollout/records.h"
 
 namespace hearsay::cli {
 namespace {
@@ -154,8 +155,9 @@ Readiness readiness_for(const ApiClient& client, const std::string& prefix, cons
   // limit on names.
   static_assert(kRolloutGroupsMax >= 4 * kFileNamesMax);
   GroupNames groups = groups_of_changes(next, good, own->tags, untried);
-  if (fault_of(StepRollout{.prefix = "any/", .stages = "1", .all_groups = groups.all}))
-    return {std::format("its {} changes that are only for some members are too many for one version",
+  if (!services::rollout::do_group_names_fit(groups.all))
+    return {std::format("its {} changes that are only for some members are too many, or have too many tags; "
+                        "make them in several versions",
                         groups.all.size()),
             true};
   if (is_for_others(next, good, own->tags)) return {.is_excluded = true, .all_groups = std::move(groups.all)};

@@ -51,6 +51,15 @@ const char* name_of(Phase phase) {
   return kNames[static_cast<std::size_t>(phase)];
 }
 
+bool do_group_names_fit(const std::vector<std::string>& names) {
+  std::size_t bytes = 0;
+  for (const std::string& name : names) {
+    if (name.size() > kRolloutGroupNameBytesMax || name.contains('\n')) return false;
+    bytes += name.size();
+  }
+  return names.size() <= kRolloutGroupsMax && bytes <= kRolloutGroupNamesBytesMax;
+}
+
 // To the others, a member is waiting in every trial that its report does not name.
 bool is_news(const Report& published, Report present) {
   const bool only_waits = present.phase == Phase::waiting && present.lost.empty() && present.failure.empty() &&

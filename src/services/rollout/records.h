@@ -195,6 +195,9 @@ struct Report {
 void note_failed_rollback(Report& report, const std::string& error);
 void forget_failed_rollback(Report& report);
 
+// Whether reports and records can have these names of groups, by the limits in hearsay/rollouts.h.
+bool do_group_names_fit(const std::vector<std::string>& names);
+
 // Whether the others must hear this report. Each costs every member a rumor.
 bool is_news(const Report& published, Report present);
 

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "hearsay/rollouts.h"
+#include "services/rollout/records.h"
 #include "services/rollout/stages.h"
 
 namespace hearsay {
@@ -14,16 +15,6 @@ std::size_t bytes_of(const std::vector<std::string>& names) {
   std::size_t bytes = 0;
   for (const std::string& name : names) bytes += name.size() + kLineBytes;
   return bytes;
-}
-
-// Reports and records have them as they are.
-bool are_group_names_valid(const std::vector<std::string>& names) {
-  std::size_t bytes = 0;
-  for (const std::string& name : names) {
-    if (name.size() > kRolloutGroupNameBytesMax || name.contains('\n')) return false;
-    bytes += name.size();
-  }
-  return bytes <= kRolloutGroupNamesBytesMax;
 }
 
 }  // namespace
@@ -46,7 +37,7 @@ std::optional<Error> fault_of(const StepRollout& step) {
     return Error{Errc::invalid_argument,
                  "a version can have at most " + std::to_string(kRolloutGroupsMax) + " groups",
                  "roll out the changes in several versions"};
-  if (!are_group_names_valid(step.all_groups))
+  if (!services::rollout::do_group_names_fit(step.all_groups))
     return wrong("a name in `all_groups` has more than 512 bytes or a line break, or all have more than 40 KiB",
                  "use short names, such as hashes");
   if (step.files && bytes_of(step.files->tagged) + bytes_of(step.files->kept) > RolloutFiles::kBytesMax)
