@@ -42,7 +42,7 @@ def boot(fleet, one):
     return fleet.start(one, "file", "sync", one.home / "web", "--prefix", "web/", "--once", "--last-good")
 
 
-def test_a_bad_file_reaches_one_new_machine_and_a_fix_reaches_all(fleet, tmp_path):
+def test_a_bad_file_reaches_one_new_machine_and_a_fix_reaches_all(fleet, tmp_path, capfd):
     n1 = pass_without_group(fleet, tmp_path, "bad")
     put(n1, tmp_path, "3", "--as web/site --wait applied")
     assert "untried: web/conf, for role=db" in run(n1, "rollout status web")
@@ -56,6 +56,8 @@ def test_a_bad_file_reaches_one_new_machine_and_a_fix_reaches_all(fleet, tmp_pat
     put(n1, tmp_path, "fixed", "--as web/conf --tag role=db --wait applied")
     assert [has(one) for one in machines] == ["fixed"] * 3
     assert sum("bad" in seen(one) for one in machines) == 1
+    printed = "".join(capfd.readouterr())
+    assert "going back to the files" in printed and "if it shall be empty" not in printed
 
 
 def test_the_other_new_machines_need_no_turn_once_one_has_passed(fleet, tmp_path):
@@ -119,6 +121,22 @@ def test_a_machine_that_keeps_rebooting_before_its_sync_halts_the_change(fleet, 
     boot(fleet, new)
     wait_until("it is halted", lambda: "has ended 3 times" in rollout(n1)["reason"], 60)
     assert not have_file([new])
+
+
+def test_shutdowns_in_the_turn_halt_the_change_even_if_no_agent_remembers_them(fleet, tmp_path):
+    n1 = pass_without_group(fleet, tmp_path, "good")
+    for ended in range(1, 4):
+        (new,) = start_machines(fleet, 1, soak="10m")
+        wait_until("it has its turn", lambda: have_run_it([new]), 90)
+        new.sync.terminate()
+        new.sync.wait()
+        run(new, "leave")
+        if ended < 3:
+            wait_until("that is recorded", lambda: run(n1, "kv list _rollouts/").count("late-end/") == ended, 30)
+            n1.end(signal.SIGTERM)
+            n1.start()
+    wait_until("it is halted", lambda: rollout(n1)["state"] == "halted", 60)
+    assert "3 machines have shut down while they tried the version (n2, n3 and n4)" in rollout(n1)["reason"]
 
 
 def test_a_boot_script_gets_a_newer_file_if_the_untried_one_is_lost(fleet, tmp_path):
