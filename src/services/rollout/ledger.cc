@@ -175,7 +175,8 @@ std::vector<LateEnd> Ledger::late_ends_in(const std::string& trial) const {
 ReadUntriedGroups::Answer Ledger::untried_groups() const {
   const GoodVersion good = record<GoodVersion>("last").value_or(GoodVersion{});
   const auto plan = read(ReadKv{key("plan/" + good.run)});
-  return {{std::from_range, still_untried(good, groups_in(kTriedGroupsFolder))}, plan ? head_of_plan(*plan).stages : ""};
+  return {{std::from_range, still_untried(good, groups_in(kTriedGroupsFolder))},
+          plan ? head_of_plan(*plan).stages : ""};
 }
 
 // Of two concurrent writes of the orders, one is lost. So each skip, halt and abort has a key of its own, too.

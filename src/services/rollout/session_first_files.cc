@@ -68,7 +68,8 @@ bool Session::is_taking_first_files() const {
 // Another version has become the last good one before it had fetched its first files, so the cluster has them no
 // more.
 bool Session::has_missed_first_files(const Input& in) const {
-  return is_taking_first_files() && in.step.done.empty() && !has_boot_script_fetched_ && !in.facts.is_good(report_.tried);
+  return is_taking_first_files() && in.step.done.empty() && !has_boot_script_fetched_ &&
+         !in.facts.is_good(report_.tried);
 }
 
 void Session::take_first_files(const Input& in) {
