@@ -111,7 +111,7 @@ void RolloutPromises::check_limit(Place place, const std::string& version, const
 
 void RolloutPromises::check_untried_file(Place place, const std::string& version) {
   const RolledVersion& rolled = versions_.at(version);
-  if (!rolled.is_in_group(place) || tried_files_.contains(rolled.file_of_group())) return;
+  if (!rolled.is_in_group(place) || has_tried_file(rolled)) return;
   Group& group = histories_[version].first_in_group;
   group.exposed.insert(place);
   check_limit(place, version, group, 1, "new machines take turns with a change that no member has tried");
@@ -120,9 +120,7 @@ void RolloutPromises::check_untried_file(Place place, const std::string& version
 // After an accident, a machine that nobody can see may still have the other version.
 void RolloutPromises::check_other_version(Place place, const std::string& version) {
   const RolledVersion& rolled = versions_.at(version);
-  if (!rolled.is_in_group(place) || tried_files_.contains(rolled.file_of_group()) ||
-      !has_only_orderly_churn(agents_.plan()))
-    return;
+  if (!rolled.is_in_group(place) || has_tried_file(rolled) || !has_only_orderly_churn(agents_.plan())) return;
   for (const auto& [other, machine] : machines_) {
     if (other == place || machine.version.empty() || !rolled.is_in_group(other)) continue;
     const RolledVersion& its = versions_.at(machine.version);
@@ -138,7 +136,7 @@ void RolloutPromises::check_turn(Place place, const std::string& version) {
   const RolledVersion& rolled = versions_.at(version);
   const std::size_t allowed = group.proven.empty() ? 1 : group.proven.size() < 3 ? 2 : SIZE_MAX;
   check_limit(place, version, group, allowed, "a version stays in its stage until it has passed there");
-  const bool is_file_unchanged = rolled.good_before != nullptr && tried_files_.contains(rolled.file_of_group());
+  const bool is_file_unchanged = rolled.good_before != nullptr && has_tried_file(rolled);
   Group with_file = group;
   for (std::set<Place>* places : {&with_file.exposed, &with_file.proven})
     std::erase_if(*places, [&](Place other) { return !rolled.is_in_group(other); });
@@ -226,7 +224,9 @@ void RolloutPromises::check_halt(Place place, const Rollout& rollout) {
   std::set<std::string>& printed = machines_[place].printed_halts;
   if (rollout.state == Rollout::State::halted) {
     printed.insert(rollout.version);
-    halted_files_.insert(version.file_of_group());
+    // The file cannot be blamed before its group has had a machine.
+    if (std::ranges::any_of(machines_, [&](const auto& entry) { return version.is_in_group(entry.first); }))
+      halted_files_.insert(version.file_of_group());
     if (version.is_flawless() && has_only_orderly_churn(agents_.plan()))
       agents_.found(place, "ordinary churn halts no rollout", rollout.line());
   } else if (rollout.cause != Rollout::Cause::incomplete && printed.contains(rollout.version) &&
@@ -266,7 +266,8 @@ void RolloutPromises::check_success(Place place, const Rollout& rollout) {
   History& history = histories_[rollout.version];
   const RolledVersion& version = versions_.at(rollout.version);
   if (std::exchange(history.is_done, true) || history.is_first) return;
-  if (version.halted_before != nullptr && !has_passed_in_group(rollout.version))
+  const bool has_worked_since = version.good_before != nullptr && has_tried_file(version);
+  if (version.halted_before != nullptr && !has_passed_in_group(rollout.version) && !has_worked_since)
     agents_.found(place, "a halted change does not become good with other changes",
                   version.value + " has worked on no member of its group");
   // The machines that have run from the beginning, and whose role and tags let them take part. Those that have

@@ -73,6 +73,7 @@ class RolloutPromises {
   void on_status(Place place, const Rollout& rollout);
   // Whether it has its group's file from a version that was halted, so that it must wait for a member of the group.
   bool has_halted_file(const RolledVersion& version) const;
+  bool has_tried_file(const RolledVersion& version) const { return tried_files_.contains(version.file_of_group()); }
   // After the faults: what is wrong with this status; empty: nothing.
   std::string disagreement(const std::vector<Place>& together, const Rollout& rollout);
 
@@ -127,7 +128,7 @@ class RolloutPromises {
   const std::map<std::string, RolledVersion>& versions_;
   std::map<std::string, History> histories_;
   std::map<Place, MachineLog> machines_;
-  std::set<std::string> halted_files_;  // of groups; a version with it was shown as halted
+  std::set<std::string> halted_files_;  // of groups that have had a machine; a version with it was shown as halted
   std::set<std::string> tried_files_;   // of groups; each has worked on a member, or was in a first version
 };
 

@@ -42,11 +42,12 @@ void add_group(RolledVersion& version, const ClusterPlan& plan, base::Rng& rng) 
   if (rng.chance(0.5)) version.victims &= version.group;
 }
 
-// Somebody has put another file, and left the bad one as it is.
-RolledVersion with_file_of_group(const RolledVersion& halted) {
+// Somebody has put another file, and left the bad one as it is. `is_good`: a late member has halted it.
+RolledVersion with_file_of_group(const RolledVersion& halted, bool is_good) {
   RolledVersion version = halted;
   version.value = "still " + halted.value + ",";
   version.halted_before = &halted;
+  if (is_good) version.good_before = &halted;
   return version;
 }
 
@@ -144,7 +145,7 @@ class StagedVersions final : public Feature {
     if (const RolledVersion* good = good_version_with_group(fault.place); good != nullptr && rng.chance(0.5))
       version = with_file_of_good_version(*good);
     if (const RolledVersion* halted = version_halted_by_its_group(fault.place); halted != nullptr)
-      version = with_file_of_group(*halted);
+      version = with_file_of_group(*halted, id_of_value(halted->value) == machines_.at(fault.place).status.good);
     version.value += " " + std::to_string(versions_.size() - 1);
     agents_.say(fault.place, "rolls out: " + version.value);
     promises_.on_written(id_of_value(version.value));
@@ -260,11 +261,12 @@ class StagedVersions final : public Feature {
     const auto found = machines_.find(place);
     if (found == machines_.end()) return nullptr;
     const Rollout& status = found->second.status;
-    if (status.state != Rollout::State::halted || status.version == status.good) return nullptr;
+    if (status.state != Rollout::State::halted) return nullptr;
     const auto halted = versions_.find(status.version);
     if (halted == versions_.end() || &halted->second != present_version(place)) return nullptr;
     const RolledVersion& version = halted->second;
-    if (version.good_before != nullptr) return nullptr;  // its file was no change
+    const bool is_file_of_good_version = status.version == status.good || version.good_before != nullptr;
+    if (is_file_of_good_version && promises_.has_tried_file(version)) return nullptr;  // so it is no change
     const auto has_halted_it = [&](const auto& entry) {
       return version.is_in_group(entry.first) && status.reason.starts_with(name_of(entry.first) + ": ");
     };
