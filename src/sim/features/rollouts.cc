@@ -166,8 +166,8 @@ class StagedVersions final : public Feature {
   // Once the faults are over, an operator looks after what accidents have stopped.
   void each_second() override {
     if (!is_used_ || agents_.clock() < agents_.plan().duration) return;
-    if (!may_need_operator()) return join_agents_without_seed();
-    if (++seconds_ % kOperatorPauseSeconds != 0) return;
+    join_agents_without_seed();
+    if (!may_need_operator() || ++seconds_ % kOperatorPauseSeconds != 0) return;
     for (std::size_t tries = 0; tries < agents_.cluster().size(); ++tries) {
       operator_at_ = (operator_at_ + 1) % agents_.cluster().size();
       const bool may_order = operator_at_ == 0 || !agents_.plan().one_deployer;
