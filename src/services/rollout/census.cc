@@ -99,7 +99,7 @@ void Census::on_time(Context& context, const Facts& facts) {
 
 Coverage Census::own_coverage(const Context& context, const Facts& facts) const {
   if (!facts.knows_fleet) return Coverage::provisional;
-  if (former_->has_resumed(facts.prefix) || was_answer_complete_) return Coverage::complete;
+  if (facts.has_saved_list || was_answer_complete_) return Coverage::complete;
   const bool is_asking = !facts.has_census && pick_peer(context, facts).valid();
   if (is_asking && time_in_cluster(context) < kAnswersAnywayAfter) return Coverage::provisional;
   // A node that has lost its disk may take itself for a new cluster. That must not shorten the lists of others.

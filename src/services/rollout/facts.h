@@ -152,6 +152,9 @@ struct Facts {
   bool may_have_outdated_plan = false;
   std::set<std::string> former{};  // they count as down, although they have no report here (former_participants.h)
   bool has_saved_list = false;
+  // That list is empty, because it has no sync, and all participants had left, the writer among them. A node that
+  // has left itself saves no leaves.
+  bool has_outlived_fleet = false;
   bool has_whole_saved_list = false;  // see FormerParticipants::was_whole
   bool has_census = false;            // a participant that knows the fleet has listed it (census.h)
   bool has_met_old_member = false;    // one that knows the fleet, with or without a sync

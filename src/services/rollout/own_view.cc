@@ -107,6 +107,7 @@ bool has_found_fleet(const Context& context, const Facts& facts) {
   // so it believes such a member even after that has gone down.
   const auto misses = [&](const auto& entry) {
     const auto& [name, member] = entry;
+    if (member.report.lacks_list && facts.has_outlived_fleet) return false;  // this node knows where they went
     const bool is_believed =
         member.is_up() || (!component::has_restarted(context) && std::ranges::count(facts.missed, name) > 0);
     return name != context.config.name && member.report.misses_members && is_believed;

@@ -140,6 +140,13 @@ std::set<std::string> unheard_excluded_members(const Context& context, const Fac
   return names;
 }
 
+// From after the write.
+bool has_saved_leave_of_writer(const Context& context, const Facts& facts, const FormerParticipants& former) {
+  const auto end = former.ends().find(facts.prefix, facts.writer, context.now);
+  return end && end->has_left && end->ago > uptime_of(context) && end->ago < facts.written_ago &&
+         component::has_restarted(context);
+}
+
 }  // namespace
 
 void Roster::on_report(const Context& context, Facts& facts, const std::string& name,
@@ -309,7 +316,9 @@ void Roster::update_former(const Context& context, Facts& facts) {
   });
   facts.has_seen_one_go = facts.has_seen_one_go || gone > 0;
   former_->expire(context.now.wall);
-  facts.has_saved_list = former_->has_resumed(facts.prefix);
+  const bool has_resumed = former_->has_resumed(facts.prefix);
+  facts.has_outlived_fleet = !has_resumed && has_saved_leave_of_writer(context, facts, *former_);
+  facts.has_saved_list = has_resumed || facts.has_outlived_fleet;
   facts.has_whole_saved_list = former_->was_whole(facts.prefix);
   facts.former.clear();
   const std::set<std::string> barred_before = std::exchange(barred_former_, {});

@@ -206,6 +206,8 @@ TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
       {1595493, "a machine left its first turn while the commands failed, and crashed, so another one got it"},
       {1649692,
        "a machine was still trying an untried change when the next version became good, and a second got it"},
+      {1646376, "an agent without a sync had outlived the whole fleet, and took itself for one that had left"},
+      {1512915, "after an accident, the operator did not follow the advice to join members that had left"},
       {1542343,
        "the simulated syncs named no group for a tagged file, so a machine without it was its first stage"},
   };
