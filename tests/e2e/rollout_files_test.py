@@ -41,10 +41,11 @@ def test_a_newcomer_gets_the_last_good_file_after_several_bad_ones(fleet, tmp_pa
     fleet.sync(new := fleet.add(), kind="file")
     wait_until("the newcomer has it", lambda: seen(new) == good, 60)
     assert sorted("bad" in seen(one) for one in agents) == [False, True]
-    assert "done: 3 members" in run(new, "file rollback web/conf --wait applied")
+    printed = run(new, "file rollback web/conf --wait applied")
+    assert "done: 3 members" in printed and "already had" not in printed
     assert rollout(new)["history"][0]["state"] == "halted", "the last good version needs no stages"
     put("4", "applied")
-    run(agents[0], "file rollback web/conf --wait applied")
+    assert "already had its last good version" in run(agents[0], "file rollback web/conf --wait applied")
     assert has(new) == good
     run(new, f"file rollback web/conf --to {hashlib.sha256(b'4').hexdigest()[:8].upper()} --wait applied")
     assert has(new) == "4"

@@ -273,6 +273,14 @@ void declare_file_rollback(CLI::App& app, FilePutOptions& options) {
   add_announce_options(app, options);
 }
 
+// Somebody who undoes a halted release file by file may not know that this one was no part of it.
+bool has_last_good_version_already(const ApiClient& client, const std::string& name) {
+  const auto rollouts = RolloutWait::of_keys(client, {std::string(kFileKeyPrefix) + name}, std::nullopt);
+  if (!rollouts) return false;
+  const auto status = client.call(api::kGetFile, {name});
+  return status && is_in_last_good_version(client, *rollouts, status->file);
+}
+
 int run_file_rollback(const ApiClient& client, const FilePutOptions& options, Terminal& terminal) {
   const char* command = "file rollback";
   const std::string name = options.name.value_or("");
@@ -282,11 +290,15 @@ int run_file_rollback(const ApiClient& client, const FilePutOptions& options, Te
   if (const auto error = validate_wait(options.wait)) return wrong_usage(terminal, command, *error);
   const auto rollout = rollout_wait_for(client, name, options);
   if (!rollout) return report(terminal, command, rollout.error());
+  const bool was_last_good = !options.to && has_last_good_version_already(client, name);
   const bool signs = !options.key_file.empty();
   const auto stored = client.call(api::kRollBackFile, {name, signs, options.to});
   if (!stored) return report(terminal, command, stored.error());
   const auto file = announce_stored(client, options, *stored);
   if (!file) return report(terminal, command, file.error());
+  if (was_last_good && !has_last_good_version_already(client, name))
+    terminal.err("note: " + printable(name) +
+                 " already had its last good version, so it goes back to the one before; repeat the command to undo that\n");
   if (*rollout && !options.json)
     terminal.out(printable(name + " goes back to " + file->sha256.substr(0, 12)) + "\n");
   if (*rollout)

@@ -4,6 +4,7 @@
 #include "cli/client/api_client.h"
 #include "cli/command.h"
 #include "hearsay/files.h"
+#include "services/rollout/records.h"
 
 namespace hearsay::cli {
 namespace {
@@ -105,6 +106,20 @@ std::vector<std::string> members_awaited(const api::Rollout& rollout) {
   });
 }
 
+// Neither another version nor a `resume` alone would get past such a member.
+std::string advice_on_broken_member(const api::Rollout& rollout) {
+  const std::string& reason = rollout.now.reason;
+  if (!is_taken_back(rollout) || is_after_stages(rollout) || !reason.contains(services::rollout::kUnhealthyAsBefore))
+    return "";
+  const auto failed = members_with(rollout, [&](const api::RolloutMember& member) {
+    return reason.starts_with(member.name + ": ") && !is_in_state(member, MemberState::skipped);
+  });
+  if (failed.empty()) return "";
+  return printable(failed[0] + " was unhealthy before its turn; repair it, or leave it out before you resume: " +
+                   "hearsay rollout skip " + rollout.now.prefix + " " + failed[0]) +
+         "\n";
+}
+
 }  // namespace
 
 bool is_taken_back(const api::Rollout& rollout) {
@@ -194,11 +209,12 @@ std::string rollout_remarks(const api::Rollout& rollout) {
     text += std::string(may_be_cause ? "if the version is not the cause, " : "") +
             (awaited.size() == 1 ? "to continue without it" : "to continue without them, for each") +
             ": hearsay rollout skip " + prefix + " " + printable(awaited[0]) + "\n";
+  text += advice_on_broken_member(rollout);
   if (is_taken_back(rollout) && !rollout.restored_in_part)
     text += "write a better version, or try this one again: hearsay rollout resume " + prefix + "\n";
   if (is_taken_back(rollout) && !rollout.good.empty() && !is_after_stages(rollout) &&
       prefix.starts_with(kFileKeyPrefix))
-    text += "to return to the last good file: hearsay file rollback NAME, or file delete if it is new\n";
+    text += "to go back, for each file that this version has changed: hearsay file rollback NAME, or file delete if it is new\n";
   if (is_taken_back(rollout) && has_untried && prefix.starts_with(kFileKeyPrefix))
     text +=
         "if an untried file is the cause (`hearsay rollout status` names them), put one that works, or use `file "

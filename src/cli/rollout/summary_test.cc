@@ -27,6 +27,18 @@ TEST(RolloutSummary, an_agent_that_may_have_left_is_told_to_join_before_it_is_to
   EXPECT_THAT(rollout_remarks(rollout), testing::ContainsRegex("hearsay join ADDRESS\n.*hearsay rollout skip"));
 }
 
+TEST(RolloutSummary, a_member_that_was_broken_before_its_turn_can_be_left_out) {
+  api::Rollout rollout;
+  rollout.now.prefix = "web/";
+  rollout.now.version = "2";
+  rollout.now.state = "halted";
+  rollout.now.reason = "a: after 5s, web is critical";
+  rollout.members = {{.name = "a", .stage = 1, .state = "failed"}};
+  EXPECT_THAT(rollout_remarks(rollout), testing::Not(testing::HasSubstr("skip")));
+  rollout.now.reason = "a: after 5s, as before, web is critical";
+  EXPECT_THAT(rollout_remarks(rollout), testing::HasSubstr("before you resume: hearsay rollout skip web/ a\n"));
+}
+
 TEST(RolloutSummary, it_says_how_a_member_was_that_has_ended_in_its_trial) {
   api::Rollout rollout;
   rollout.members = {{.name = "a", .state = "down", .note = "it had turned unhealthy"}};

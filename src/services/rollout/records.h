@@ -44,6 +44,9 @@ inline constexpr const char* kRestoringRecord = "restoring";
 // Without the output of the check, which may change with every run, and would be gossiped each time.
 inline constexpr const char* kStillUnhealthy = "it has gone back, but its service is not healthy";
 
+// In the failure of a member whose service was already unhealthy when its turn began.
+inline constexpr const char* kUnhealthyAsBefore = ", as before, ";
+
 // Of a trial that a report's phase no longer shows.
 struct PastFailure {
   std::string trial{};  // empty: there is none
