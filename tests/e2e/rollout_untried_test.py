@@ -139,6 +139,24 @@ def test_shutdowns_in_the_turn_halt_the_change_even_if_no_agent_remembers_them(f
     assert "3 machines have shut down while they tried the version (n2, n3 and n4)" in rollout(n1)["reason"]
 
 
+@pytest.mark.parametrize("has_sync", [True, False])
+def test_a_machine_keeps_its_turn_while_only_its_agent_restarts(fleet, tmp_path, has_sync):
+    n1 = pass_without_group(fleet, tmp_path, "good")
+    first = fleet.add("--tag", "role=db")
+    fleet.sync(first, kind="file", soak="10m") if has_sync else boot(fleet, first).wait(60)
+    wait_until("it has its turn", lambda: have_file([first]), 60)
+    (second,) = start_machines(fleet, 1, soak="10m")
+    wait_until("the other one waits", lambda: second.name in names_up(n1))
+    first.end(signal.SIGTERM)
+    wait_until("its place is kept", lambda: "has had time to go back" in rollout(n1)["reason"])
+    first.start()
+    shown = f"{first.name} has applied it" if has_sync else f"{first.name} does not report"
+    wait_until("it still has its turn", lambda: shown in rollout(n1)["reason"], 60)
+    if not has_sync:
+        wait_until("that is a block", lambda: rollout(n1).get("cause") == "member_silent", 60)
+    assert have_file([first, second]) == [first]
+
+
 def test_a_boot_script_gets_a_newer_file_if_the_untried_one_is_lost(fleet, tmp_path):
     n1, writer = fleet.add(), fleet.add()
     put(n1, tmp_path, "1", "--as web/site --wait all")

@@ -12,6 +12,9 @@ namespace hearsay::services::rollout {
 inline constexpr Duration kReportWait = std::chrono::seconds(15);
 // Between two steps of a sync that has no task.
 inline constexpr Duration kStepMax = std::chrono::seconds(10);
+// A member whose turn has come keeps its place for this long. A restart takes less, and after this time a sync
+// without its agent has gone back.
+inline constexpr Duration kAbsentWait = std::chrono::seconds(12);
 // For the keys of a member that this node has just met.
 inline constexpr Duration kRecordsWait = std::chrono::seconds(5);
 // For each list of missing members in one report. The others follow when these are skipped.
@@ -76,6 +79,11 @@ struct Participant {
 
   bool is_up() const { return presence == Presence::up; }
   bool may_be_up() const { return is_up() || presence == Presence::unsure; }
+  // Its agent has ended in order during its turn, but its sync may outlive that.
+  bool is_going_back() const {
+    return presence == Presence::departed && has_begun(report.phase) && report.phase != Phase::passed &&
+           absent_for < kAbsentWait;
+  }
   bool is_silent() const { return presence == Presence::down || presence == Presence::removed; }
   // A node that has started since a member went down never gets that member's report.
   bool is_known() const { return !report.prefix.empty(); }

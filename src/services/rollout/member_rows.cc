@@ -143,15 +143,15 @@ void note_waits_for_groups(const Facts& facts, const Queue& queue, std::vector<R
   }
 }
 
-// The plan has those that the cluster has forgotten. The reports have late members, and those that the plan has not
-// dropped yet.
-std::vector<std::string> members_ended_in_trial(const Facts& facts) {
+// The records have those that the cluster has forgotten, and the reports have those that no record names yet.
+std::vector<std::string> members_ended_in_trial(const Facts& facts, const Queue& queue) {
   const Run& run = facts.shown();
   std::set<std::string> names;
   if (run.plan) {
     names = run.plan->interrupted;
     names.insert(run.plan->interrupted_last.begin(), run.plan->interrupted_last.end());
   }
+  for (const LateEnd& end : queue.late_ends) names.insert(end.member);
   for (const auto& [name, member] : facts.members) {
     const Report& report = member.report;
     const bool is_unfinished = report.phase == Phase::applying || report.phase == Phase::soaking ||
@@ -209,7 +209,7 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
     if (may_keep_it && !facts.once_good.contains(member.report.tried)) add(name, 0);
   }
   if (!verdict.lost.empty()) add(verdict.lost, 0);  // it holds up the rollout even after `force-leave`
-  rollout.ended_in_trial = members_ended_in_trial(facts);
+  rollout.ended_in_trial = members_ended_in_trial(facts, queue);
   rollout.untried_groups.assign_range(facts.untried_groups);
   return rollout;
 }

@@ -7,10 +7,6 @@
 
 namespace hearsay::services::rollout {
 
-// A member whose turn has come keeps its place for this long. A restart takes less, and after this time a sync
-// without its agent has gone back.
-inline constexpr Duration kAbsentWait = std::chrono::seconds(12);
-
 // The members that were up when the version came, in their usual order (turn_order.h).
 Plan make_plan(const Facts& facts);
 // The plan as it should be now. REQUIRES: there is one, and `queue` is its planned_queue().

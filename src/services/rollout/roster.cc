@@ -242,6 +242,9 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
     presence = status == Status::left || seems_failed(members, id) ? Presence::down : Presence::unsure;
     if (member.is_barred) presence = Presence::removed;  // no report will come
   }
+  // Only its agent has restarted, and no sync is running that would take back the files of its boot script.
+  if (presence == Presence::departed && member.report.awaits_sync && member.is_agent_up && !member.is_barred)
+    presence = Presence::unsure;
   CHECK(presence != Presence::up || (member.is_reporting && !member.is_barred));
 
   // The time that a member was away does not count as time that it has let its turn wait.

@@ -59,7 +59,7 @@ OtherRunsTurns::OtherRunsTurns(const Facts& facts, const Run& run) : facts_(fact
   if (facts.untried_groups.empty() || run.orders.is_at_once) return;
   const std::string trial = run.trial();
   for (const auto& [name, member] : facts.members) {
-    if (member.may_be_up() && member.report.trial != trial)
+    if ((member.may_be_up() || member.is_going_back()) && member.report.trial != trial)
       note_use_by(name, run, is_late_ ? facts.present : facts.good);
   }
   if (is_late_)

@@ -50,6 +50,16 @@ TEST_F(RolloutUntriedGroups, new_machines_take_turns_until_one_has_passed) {
   EXPECT_EQ(newly_tried_groups(facts, verdict().queue), Names{"db"});
 }
 
+TEST_F(RolloutUntriedGroups, a_machine_whose_agent_has_ended_keeps_its_turn_until_its_sync_has_gone_back) {
+  add_new_machines("gh");
+  report_of("g").is_late = true;
+  set("g", Phase::soaking);
+  set("g", Presence::departed);
+  EXPECT_EQ(allowed(), "g");
+  set("g", Presence::departed, kAbsentWait);
+  EXPECT_EQ(allowed(), "h");
+}
+
 TEST_F(RolloutUntriedGroups, a_first_stage_of_two_needs_two_passes) {
   facts.present.plan.value().stages = "2";
   add_new_machines("ghi");
