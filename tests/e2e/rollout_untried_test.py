@@ -1,4 +1,5 @@
 """New machines of a group whose change became good while it had no member, on real agents."""
+import hashlib
 import signal
 
 import pytest
@@ -155,6 +156,22 @@ def test_a_machine_keeps_its_turn_while_only_its_agent_restarts(fleet, tmp_path,
     if not has_sync:
         wait_until("that is a block", lambda: rollout(n1).get("cause") == "member_silent", 60)
     assert have_file([first, second]) == [first]
+
+
+def test_an_untried_file_and_a_bad_fix_do_not_displace_the_file_that_has_worked(fleet, tmp_path):
+    n1 = pass_without_group(fleet, tmp_path, "good")
+    (old,) = start_machines(fleet, 1)
+    wait_until("it has passed", lambda: not rollout(n1).get("untried_groups"), 60)
+    old.sync.terminate()
+    old.sync.wait()
+    run(old, "leave")
+    put(n1, tmp_path, "bad", "--as web/conf --tag role=db")
+    put(n1, tmp_path, "3", "--as web/site --wait applied")
+    put(n1, tmp_path, "bad fix", "--as web/conf --tag role=db")
+    (new,) = start_machines(fleet, 1)
+    wait_until("it is halted", lambda: rollout(n1)["state"] == "halted", 120)
+    run(n1, f"file rollback web/conf --to {hashlib.sha256(b'good').hexdigest()} --wait applied")
+    assert has(new) == "good"
 
 
 def test_a_boot_script_gets_a_newer_file_if_the_untried_one_is_lost(fleet, tmp_path):

@@ -297,8 +297,9 @@ int run_file_rollback(const ApiClient& client, const FilePutOptions& options, Te
   const auto file = announce_stored(client, options, *stored);
   if (!file) return report(terminal, command, file.error());
   if (was_last_good && !has_last_good_version_already(client, name))
-    terminal.err("note: " + printable(name) +
-                 " already had its last good version, so it goes back to the one before; repeat the command to undo that\n");
+    terminal.err(
+        "note: " + printable(name) +
+        " already had its last good version, so it goes back to the one before; repeat the command to undo that\n");
   if (*rollout && !options.json)
     terminal.out(printable(name + " goes back to " + file->sha256.substr(0, 12)) + "\n");
   if (*rollout)

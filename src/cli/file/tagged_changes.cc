@@ -19,6 +19,7 @@ Files own_announcements(Files announcements, const Tags& tags) {
   return announcements;
 }
 
+using services::files::kGroupThatGets;
 using services::files::Record;
 
 std::map<std::string, Record> records_of(const Files& announcements) {
@@ -28,8 +29,6 @@ std::map<std::string, Record> records_of(const Files& announcements) {
   }
   return records;
 }
-
-constexpr std::string_view kGets = "gets";
 
 // Such as "+1a2b3c4d" for each.
 std::vector<std::string> words_of_tags(char sign, const Tags& tags) {
@@ -42,10 +41,9 @@ std::vector<std::string> words_of_tags(char sign, const Tags& tags) {
 
 // The group of those that have all tags in `with`, and not all in `without`. Its name says so, because an untried
 // group outlasts the version that its change can be compared with.
-std::string name_of_group(std::string_view kind, const std::string& file, Record record, const Tags& with,
+std::string name_of_group(std::string_view kind, const std::string& file, const Record& record, const Tags& with,
                           const Tags& without = {}) {
-  record.origin = record.zone = "";  // so that the same file gets the same name again
-  std::string name = std::string(kind) + " " + services::rollout::id_of({file, services::files::encode(record)});
+  std::string name = std::string(kind) + " " + services::files::id_of_change(file, record);
   for (const std::string& word : words_of_tags('+', with)) name += word;
   for (const std::string& word : words_of_tags('-', without)) name += word;
   return name;
@@ -66,7 +64,7 @@ std::set<std::string> find_groups(const Files& next, const Files& good) {
   for (const auto& [name, record] : after) {
     const auto earlier = before.find(name);
     if (earlier != before.end() && earlier->second == record) continue;
-    if (!record.where.empty()) groups.insert(name_of_group(kGets, name, record, record.where));
+    if (!record.where.empty()) groups.insert(name_of_group(kGroupThatGets, name, record, record.where));
     if (earlier == before.end()) continue;
     // A wider --tag brings the file to members that have never had it, and a narrower one takes it from some.
     const Tags& had = earlier->second.where;
@@ -94,7 +92,7 @@ void add_untried_groups(const Files& next, const std::vector<std::string>& untri
   for (const std::string& name : groups) bytes += name.size();
   for (const std::string& name : untried) {
     const bool has_room = groups.size() < kRolloutGroupsMax && bytes + name.size() <= kRolloutGroupNamesBytesMax;
-    if (has_room && !name.starts_with(kGets) && groups.insert(name).second) bytes += name.size();
+    if (has_room && !name.starts_with(kGroupThatGets) && groups.insert(name).second) bytes += name.size();
   }
 }
 
@@ -118,7 +116,7 @@ GroupNames groups_of_changes(const Files& next, const Files& good, const Tags& t
 std::map<std::string, Tags> untried_files(const Files& good, const std::vector<std::string>& untried) {
   std::map<std::string, Tags> files;
   for (const auto& [name, record] : records_of(good)) {
-    if (std::ranges::contains(untried, name_of_group(kGets, name, record, record.where)))
+    if (std::ranges::contains(untried, name_of_group(kGroupThatGets, name, record, record.where)))
       files[name] = record.where;
   }
   return files;

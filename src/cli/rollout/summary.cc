@@ -109,7 +109,8 @@ std::vector<std::string> members_awaited(const api::Rollout& rollout) {
 // Neither another version nor a `resume` alone would get past such a member.
 std::string advice_on_broken_member(const api::Rollout& rollout) {
   const std::string& reason = rollout.now.reason;
-  if (!is_taken_back(rollout) || is_after_stages(rollout) || !reason.contains(services::rollout::kUnhealthyAsBefore))
+  if (!is_taken_back(rollout) || is_after_stages(rollout) ||
+      !reason.contains(services::rollout::kUnhealthyAsBefore))
     return "";
   const auto failed = members_with(rollout, [&](const api::RolloutMember& member) {
     return reason.starts_with(member.name + ": ") && !is_in_state(member, MemberState::skipped);
@@ -214,7 +215,9 @@ std::string rollout_remarks(const api::Rollout& rollout) {
     text += "write a better version, or try this one again: hearsay rollout resume " + prefix + "\n";
   if (is_taken_back(rollout) && !rollout.good.empty() && !is_after_stages(rollout) &&
       prefix.starts_with(kFileKeyPrefix))
-    text += "to go back, for each file that this version has changed: hearsay file rollback NAME, or file delete if it is new\n";
+    text +=
+        "to go back, for each file that this version has changed: hearsay file rollback NAME, or file delete if it "
+        "is new\n";
   if (is_taken_back(rollout) && has_untried && prefix.starts_with(kFileKeyPrefix))
     text +=
         "if an untried file is the cause (`hearsay rollout status` names them), put one that works, or use `file "

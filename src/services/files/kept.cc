@@ -31,6 +31,14 @@ std::vector<Record> read_copies(const Reader& read, const std::string& prefix, c
   return records;
 }
 
+// The last good version has it, but no member with its tags has passed with it.
+bool is_untried(const Reader& read, const std::string& prefix, const std::string& rest, const Record& record) {
+  if (record.where.empty()) return false;
+  const std::string beginning = std::string(kGroupThatGets) + " " + id_of_change(rest, record);
+  return std::ranges::any_of(answer_in<ReadUntriedGroups>(read(ReadUntriedGroups{prefix})).groups,
+                             [&](const std::string& group) { return group.starts_with(beginning); });
+}
+
 }  // namespace
 
 bool GoodVersions::contains(const Announced& version) const {
@@ -65,8 +73,11 @@ std::vector<Contents> read_passed_contents(const Reader& read, const std::string
   const std::string key = std::string(kFileKeyPrefix) + name;
   std::vector<Contents> passed;
   for (std::size_t slash = key.find('/'); slash != std::string::npos; slash = key.find('/', slash + 1)) {
-    for (const Record& record : read_copies(read, key.substr(0, slash + 1), key.substr(slash + 1)))
-      passed.push_back(record.contents);
+    const std::string prefix = key.substr(0, slash + 1);
+    const std::string rest = key.substr(slash + 1);
+    for (const Record& record : read_copies(read, prefix, rest)) {
+      if (!is_untried(read, prefix, rest, record)) passed.push_back(record.contents);
+    }
   }
   return passed;
 }

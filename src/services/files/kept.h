@@ -23,7 +23,8 @@ struct GoodVersions {
 };
 // None: no member applies this file in stages.
 std::optional<GoodVersions> read_good_versions(const Reader& read, const std::string& name);
-// The contents with which this file has passed a rollout. Their signatures are not checked.
+// The contents with which this file has passed a rollout, without those that are still untried. Their signatures
+// are not checked.
 std::vector<Contents> read_passed_contents(const Reader& read, const std::string& name);
 
 }  // namespace hearsay::services::files

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/hash.h"
 #include "base/hex.h"
 #include "hearsay/files.h"
 #include "hearsay/kv.h"
+#include "wire/identity.h"
 
 namespace hearsay::services::files {
 namespace {
@@ -26,6 +28,14 @@ std::uint32_t Contents::bytes_of(std::uint32_t piece) const {
   if (piece == wire::kHashListPiece) return pieces() * std::uint32_t{sizeof(wire::FileHash)};
   return static_cast<std::uint32_t>(
       std::min<std::uint64_t>(kPieceBytes, size - std::uint64_t{piece} * kPieceBytes));
+}
+
+std::string id_of_change(const std::string& file, Record record) {
+  record.origin = record.zone = "";
+  base::Hasher hasher;
+  hasher.add(std::string_view(file));
+  hasher.add(std::string_view(encode(record)));
+  return wire::id_text(hasher.value());
 }
 
 std::string to_hex(const wire::FileHash& hash) { return base::to_hex(hash); }

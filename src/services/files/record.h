@@ -43,6 +43,11 @@ std::optional<Record> decode_record(std::string_view text);
 std::optional<Error> validate_where(const Tags& where);
 bool is_wanted(const Record& record, const Tags& tags);
 
+// A rollout names the group of members that get a tagged file by this word, a space, id_of_change(), and the tags.
+inline constexpr std::string_view kGroupThatGets = "gets";
+// The same file gets the same id again, whichever member puts it.
+std::string id_of_change(const std::string& file, Record record);
+
 std::string to_hex(const wire::FileHash& hash);
 std::optional<wire::FileHash> hash_of_hex(std::string_view text);
 

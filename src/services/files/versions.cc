@@ -110,7 +110,7 @@ Result<Record> rollback_target(const Reader& read, const View& view, const std::
   }
   return fail(
       Errc::not_found,
-      in_place + "no member that is up still has an earlier version of " + name +
+      in_place + "no member that is up still has " + (to ? "that" : "an earlier") + " version of " + name +
           (good && !to ? " that has passed its rollout" : ""),
       "put the old file again; members keep only the last one before, while they have room (files.bytes_max)");
 }

@@ -310,8 +310,8 @@ void Session::watch_health(const Input& in) {
   if (!step.unhealthy.empty()) {
     const auto took = std::chrono::ceil<std::chrono::seconds>(in.now - std::min(since_, healthy_since_));
     const bool is_as_before = !was_healthy_.value_or(true) && !report_.may_be_booting() && healthy_since_ == kNever;
-    return fail_trial(
-        report_, "after " + base::duration_text(took) + (is_as_before ? kUnhealthyAsBefore : ", ") + step.unhealthy);
+    return fail_trial(report_, "after " + base::duration_text(took) + (is_as_before ? kUnhealthyAsBefore : ", ") +
+                                   step.unhealthy);
   }
   // A check of a service that hangs fails only at its timeout, which may be longer than the whole soak.
   if (in.now - healthy_since_ - step.health_pending >= step.soak && !is_barred_) move(in, Event::soaked);
