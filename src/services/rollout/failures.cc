@@ -109,6 +109,12 @@ std::vector<std::string> interrupted_members(const JudgedRun& judged) {
   return {std::from_range, judged.queue.late_ends | std::views::transform(&LateEnd::member)};
 }
 
+// REQUIRES: interrupted_members() has any.
+WallTime time_of_last_interruption(const JudgedRun& judged) {
+  if (!judged.is_late) return WallTime(std::chrono::milliseconds(judged.run.plan.value().last_interrupted_ms));
+  return std::ranges::max(judged.queue.late_ends | std::views::transform(&LateEnd::recorded_at));
+}
+
 std::size_t shutdown_limit(const JudgedRun& judged) {
   if (!judged.is_late) return shutdowns_allowed(judged.facts, judged.queue);
   return 2 * (judged.queue.order.empty() ? 1 : judged.queue.open());
@@ -191,7 +197,9 @@ bool has_shutdown_in_trial_within(const JudgedRun& judged, Duration time) {
   if (judged.run.orders.is_at_once) return false;
   return std::ranges::any_of(interrupted_members(judged), [&](const std::string& name) {
     const Participant& member = judged.facts.member(name);
-    return member.is_known() && (member.is_up() ? member.reporting_for : member.absent_for) < time;
+    if (member.is_known()) return (member.is_up() ? member.reporting_for : member.absent_for) < time;
+    // This node has started since. A wrong clock shortens its wait, or moves it, but cannot make it endless.
+    return std::chrono::abs(judged.facts.wall_time - time_of_last_interruption(judged)) < time;
   });
 }
 

@@ -206,7 +206,7 @@ class Judge {
       verdict_.may_begin = with_turn;
     // A member beyond the stage may already have its confirmations, and the others may not see it.
     const bool fits_into_stage = queue_.begun <= queue_.open();
-    // No plan tells a new machine of the ends before its start, so the others must withhold their confirmation.
+    // A new machine may get its turn before the record of the last end, so the others withhold their confirmation.
     const bool is_paused = is_late_ && awaits_calm(judged_);
     if (has_share && queue_.begun > 0 && fits_into_stage && !is_paused && !is_announced_by_outsider())
       name_stage(with_turn);

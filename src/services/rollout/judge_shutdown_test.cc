@@ -37,6 +37,17 @@ TEST_F(RolloutWithShutdowns, the_turn_in_which_a_shutdown_would_halt_the_version
   EXPECT_EQ(allowed(), "c") << "one that never had the version has ended, too";
 }
 
+TEST_F(RolloutWithShutdowns, a_machine_that_has_not_seen_the_shutdowns_pauses_too) {
+  facts.wall_time = WallTime(1h);
+  set("ab", Phase::soaking);
+  set("ab", Presence::departed, kAbsentWait);
+  facts.present.plan = revise_plan(facts);
+  for (const char* name : {"a", "b"}) facts.members.erase(name);
+  EXPECT_EQ(allowed(), "");
+  facts.wall_time += 30s - kAbsentWait;
+  EXPECT_EQ(allowed(), "c");
+}
+
 TEST_F(RolloutWithShutdowns, a_shutdown_counts_if_only_the_hand_over_says_that_the_trial_had_begun) {
   for (const char* name : {"a", "b"}) {
     set(name, Phase::announced);

@@ -226,6 +226,8 @@ class Revision {
     if (report.passed == plan_.version) return;
     (is_last_stage ? plan_.interrupted_last : plan_.interrupted).insert(name);
     if (report.has_turned_unhealthy) plan_.ended_unhealthy.insert(name);
+    const std::uint64_t ended_ms = unix_ms_of(facts_.wall_time - facts_.member(name).absent_for);
+    if (!is_last_stage) plan_.last_interrupted_ms = std::max(plan_.last_interrupted_ms, ended_ms);
   }
 
   // They are no longer in the queue, so no later end of theirs would be noted.

@@ -257,6 +257,7 @@ struct Plan {
   std::set<std::string> unhealthy_groups{};
   // Report::first_start() of the last member that has lost its place by an orderly end (turn_order.h). 0: none has.
   std::uint64_t last_ended_start = 0;
+  std::uint64_t last_interrupted_ms = 0;  // the Unix time at which the last one in `interrupted` ended
   bool operator==(const Plan&) const = default;
   void each(auto field) {
     field("version", version);
@@ -284,6 +285,7 @@ struct Plan {
     field("interrupted_group", interrupted_groups);
     field("unhealthy_group", unhealthy_groups);
     field("last_ended_start", last_ended_start);
+    field("last_interrupted", last_interrupted_ms);
   }
 };
 
