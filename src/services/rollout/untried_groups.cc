@@ -5,33 +5,36 @@
 namespace hearsay::services::rollout {
 namespace {
 
-// The untried groups that get no turn with the last good version for now. Their change has had its turn at a halt
-// that still stands, or an operator is replacing it. Until a member has prepared the newer version, that may be
-// any.
+// Programs that know nothing of groups cannot tell that a change is gone.
+bool are_present_groups_known(const Facts& facts) {
+  return std::ranges::any_of(
+      facts.members, [&](const auto& entry) { return entry.second.report.all_groups_of == facts.present.version; });
+}
+
+bool is_suspect_in_any_version(const Facts& facts, const std::string& name) {
+  const std::string ending = group_id("", name);
+  return std::ranges::any_of(facts.suspect_groups, [&](const std::string& id) { return id.ends_with(ending); });
+}
+
+// The untried groups that get no turn with the last good version for now. An operator is replacing their change, or
+// it has had its turn at a halt that still stands.
 std::set<std::string> groups_left_to_newer_version(const Facts& facts) {
   const Run& newer = facts.present;
   if (newer.version.empty() || facts.is_present_good() || newer.orders.is_aborted) return {};
+  // Until a member has prepared the newer version, it may replace any change. But none prepares a halted one.
+  const bool is_unknown_halt = newer.halt && !are_present_groups_known(facts);
+  const std::set<std::string> kept = is_unknown_halt ? facts.untried_groups : all_group_names(facts);
   std::set<std::string> names = facts.untried_groups;
-  if (newer.halt) {
-    std::erase_if(names, [&](const std::string& name) {
-      const std::string in_any_version = group_id("", name);
-      return std::ranges::none_of(facts.suspect_groups,
-                                  [&](const std::string& id) { return id.ends_with(in_any_version); });
-    });
-  } else {
-    for (const std::string& kept : all_group_names(facts)) names.erase(kept);
-  }
+  std::erase_if(names, [&](const std::string& name) {
+    return kept.contains(name) && !(newer.halt && is_suspect_in_any_version(facts, name));
+  });
   return names;
 }
 
 }  // namespace
 
 std::set<std::string> groups_left_untried(const Facts& facts, const Queue& queue) {
-  // Programs that know nothing of groups cannot tell that a change is gone.
-  const auto has_named_groups = [&](const auto& entry) {
-    return entry.second.report.all_groups_of == facts.present.version;
-  };
-  if (std::ranges::none_of(facts.members, has_named_groups)) return facts.untried_groups;
+  if (!are_present_groups_known(facts)) return facts.untried_groups;
   std::set<std::string> names = all_group_names(facts);
   // A report may be older than the record that its group has passed with the version before.
   std::erase_if(names, [&](const std::string& name) {

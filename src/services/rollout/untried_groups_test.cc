@@ -109,6 +109,9 @@ TEST_F(RolloutUntriedGroups, a_change_that_is_being_replaced_gets_no_turn) {
   report_of("a").all_groups = {"the fix for db"};
   report_of("a").all_groups_of = "next";
   EXPECT_TRUE(judge(facts).late.may_begin.empty());
+  facts.present.halt = End{.failure = "h: the fix does not start"};
+  EXPECT_TRUE(judge(facts).late.may_begin.empty());
+  facts.present.halt.reset();
   report_of("a").all_groups = {"db"};
   EXPECT_EQ(judge(facts).late.may_begin, Names{"g"});
 }
