@@ -167,7 +167,7 @@ struct StepRollout {
   bool is_unchanged = false;    // the last task had nothing to change
   bool keeps_fallback = false;  // see RolloutTask::fallback; without it, a late member cannot go back
   // Only says that the program still works on its task. The next step must then come within 10 s. The answer is
-  // empty.
+  // empty. With `memory` and `process`, an agent that has restarted during the task continues the trial.
   bool is_heartbeat = false;
   // Since the last answer, the program has left its trial and returned to RolloutTask::fallback, because its steps
   // have failed for 10 s, or its last one before an orderly end has. That is no failure. None: it may have, so

@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from support.cluster import wait_until
-from support.fleet import has, names_up, rollout, run, seen
+from support.fleet import FAILS_IF_BAD, has, names_up, rollout, run, seen
 
 
 def test_a_new_machine_that_leaves_in_its_soak_says_so_in_its_report(fleet):
@@ -345,6 +345,40 @@ def test_an_agent_without_a_sync_warns_if_it_leaves_while_the_fleet_is_down_in_a
         one.end(signal.SIGTERM)
     deployer.ask("leave", check=False)
     deployer.says(f"`hearsay rollout skip web/ {deployer.name}`")
+
+
+def begin_long_command(fleet, tmp_path):
+    """Returns the member that runs it, and the one that has the next turn."""
+    held = tmp_path / "held"
+    first, second, _ = fleet.in_order(3, then=f"{FAILS_IF_BAD}; while grep -q slow $HEARSAY_DIR/conf && test -e {held}; do sleep 0.1; done")
+    held.touch()
+    run(second, "kv put web/conf slow")
+    wait_until("the command runs", lambda: "slow" in seen(first), 60)
+    return first, second
+
+
+def test_a_member_keeps_its_turn_if_its_agent_restarts_during_a_long_command(fleet, tmp_path):
+    first, second = begin_long_command(fleet, tmp_path)
+    first.end(signal.SIGTERM)
+    wait_until("it is missed", lambda: first.name not in names_up(second))
+    first.start()
+    wait_until("it reports again", lambda: rollout(second)["reason"] == f"{first.name} is applying it", 30)
+    assert "slow" not in seen(second)
+    (tmp_path / "held").unlink()
+    run(second, "rollout status web --wait")
+    assert seen(first).count("slow") == 1
+
+
+def test_a_long_command_is_ended_and_undone_if_the_agent_stays_away(fleet, tmp_path):
+    first, second = begin_long_command(fleet, tmp_path)
+    first.end(signal.SIGTERM)
+    wait_until("it has gone back", lambda: seen(first).endswith("slow2"), 30)
+    wait_until("the next one has its turn", lambda: "slow" in seen(second), 60)
+    (tmp_path / "held").unlink()
+    first.start()
+    wait_until("it takes part again", lambda: first.name in names_up(second), 30)
+    run(second, "rollout status web --wait")
+    assert has(first) == "slow"
 
 
 def test_a_member_whose_agent_has_restarted_is_listed_only_once(fleet):

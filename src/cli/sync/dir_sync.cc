@@ -127,14 +127,21 @@ std::optional<DirSync::Failed> DirSync::run(const std::string& command, const st
     if (!error)
       program->hurry(purpose == Purpose::going_back ? kGoingBackAtEnd : Duration{}, std::chrono::seconds(5));
   });
+  const auto must_end = [&] { return purpose != Purpose::going_back && must_end_command_ && must_end_command_(); };
+  constexpr std::chrono::milliseconds kLookPause{250};
+  constexpr std::chrono::seconds kMercy{1};  // the next member gets its turn soon
+  while (!loop.stopped() && !must_end()) loop.run_for(kLookPause);
+  const bool is_cut_short = !loop.stopped();
+  if (is_cut_short) program->hurry({}, kMercy);
   loop.run();
   starter.join();
   if (ended.well()) return std::nullopt;
   if (!ended.error.empty()) return Failed{ended.error, ""};
   const int status = ended.signal != 0 ? 128 + ended.signal : ended.status;
-  const std::string how = !ended.late           ? "exited with status " + std::to_string(status)
-                          : interrupts_.wait(0) ? "was ended"
-                                                : "was ended after " + base::duration_text(timeout_);
+  const std::string how = !ended.late ? "exited with status " + std::to_string(status)
+                          : is_cut_short || interrupts_.wait(0)
+                              ? "was ended"
+                              : "was ended after " + base::duration_text(timeout_);
   if (ended.more_output) ended.output += "\n[the rest of the output was not kept]\n";
   // The reason of a halt has a limited length, and must have room for the status and the output.
   constexpr std::size_t kCommandShownMax = 160;

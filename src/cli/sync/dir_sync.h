@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -92,6 +93,9 @@ class DirSync {
   void replace_now(const Files& files, Attempt attempt);
   // Switches to the fallback without `--check`, and runs `--then`, even if this process was told to end.
   void go_back();
+  // While a command runs that does not go back, this is asked a few times a second. Empty: commands run to their
+  // end.
+  void end_commands_if(std::function<bool()> must_end) { must_end_command_ = std::move(must_end); }
   // Another command has written the present files, so --check must see them even if they stay.
   void distrust_present() { is_unchecked_ = true; }
   // Makes the directory again if somebody has removed it.
@@ -178,6 +182,7 @@ class DirSync {
   const console::Interrupts& interrupts_;
   Terminal& terminal_;
   SyncSupervisor supervisor_;
+  std::function<bool()> must_end_command_;
   std::unique_ptr<SyncTemplates> templates_;  // null: without --templates
   WantedFiles wanted_;
   // After a change, all files of a large directory are compared, some each second.

@@ -1,7 +1,5 @@
 #include "cli/sync/staged.h"
 
-#include <future>
-#include <thread>
 #include <utility>
 
 #include "agent/handlers/orphans.h"
@@ -9,6 +7,7 @@
 #include "cli/kv/copy.h"
 #include "cli/rollout/status.h"
 #include "cli/sync/health.h"
+#include "cli/sync/heartbeat.h"
 #include "runtime/disk/file.h"
 #include "runtime/net/clock.h"
 #include "services/rollout/records.h"
@@ -21,7 +20,6 @@ using services::rollout::Follower;
 constexpr int kStepPauseMs = 500;
 constexpr std::chrono::minutes kWritingMax{10};
 constexpr std::chrono::seconds kLastStepMax{2};
-constexpr std::chrono::seconds kHeartbeatPause{2};
 constexpr std::chrono::seconds kStuckPause{5};
 
 Result<Files> values_of_version(const ApiClient& client, const StagedSource& source, const std::string& version) {
@@ -30,42 +28,20 @@ Result<Files> values_of_version(const ApiClient& client, const StagedSource& sou
   return files_of(*answer);
 }
 
-// While it exists, it tells the agent that this process is alive, although a command keeps it from taking steps.
-class SyncHeartbeat {
- public:
-  SyncHeartbeat(const ApiClient& client, const StagedSource& source, const DirSync& sync) {
-    api::RolloutStep step{.prefix = source.prefix, .stages = "1", .holder = sync.path()};
-    step.heartbeat = true;
-    thread_ = std::thread([client, step, ended = end_.get_future()] {
-      do {
-        static_cast<void>(client.call(api::kStepRollout, step, kHeartbeatPause));
-      } while (ended.wait_for(kHeartbeatPause) == std::future_status::timeout);
-    });
-  }
-  ~SyncHeartbeat() {
-    end_.set_value();
-    thread_.join();
-  }
-  SyncHeartbeat(const SyncHeartbeat&) = delete;
-  SyncHeartbeat& operator=(const SyncHeartbeat&) = delete;
-
- private:
-  std::promise<void> end_;
-  std::thread thread_;
-};
-
 class SyncedMachine final : public services::rollout::Machine {
  public:
   SyncedMachine(const ApiClient& client, const StagedSource& source, DirSync& sync,
-                const console::Interrupts& interrupts, bool has_good_version)
+                const console::Interrupts& interrupts, StepRollout first, bool has_good_version)
       : client_(client),
         source_(source),
         sync_(sync),
         interrupts_(interrupts),
+        step_(std::move(first)),
         has_good_version_(has_good_version) {}
 
   bool has_files() const override { return !sync_.dir().present().empty(); }
   Result<void> save_memory(const std::string& memory) override {
+    step_.memory = memory;
     if (auto opened = sync_.reopen_if_lost(); !opened) return opened;
     return disk::replace_file(memory_path(sync_), memory, "directory");
   }
@@ -106,7 +82,7 @@ class SyncedMachine final : public services::rollout::Machine {
   std::optional<RolloutFiles> files() const override { return files_; }
 
   Result<Applied> apply(const std::string& version, bool is_trial) override {
-    const SyncHeartbeat heartbeat(client_, source_, sync_);
+    const SyncHeartbeat heartbeat(client_, step_, sync_, is_trial ? Work::trial : Work::lasting);
     const auto values = values_of_version(client_, source_, version);
     if (!values) return Failure(values.error());
     const auto files = source_.prepare(*values);
@@ -123,11 +99,12 @@ class SyncedMachine final : public services::rollout::Machine {
     compared_ = {};
     if (source_.find_files) files_ = source_.find_files(*values);
     if (interrupts_.wait(0)) return Applied::interrupted;
+    if (heartbeat.has_lost_agent()) return Applied::unwatched;
     return sync_.dir().present() == before ? Applied::unchanged : Applied::changed;
   }
   void maybe_retry() override {
     if (const auto due = sync_.again(); !due || *due > std::chrono::steady_clock::now()) return;
-    const SyncHeartbeat heartbeat(client_, source_, sync_);
+    const SyncHeartbeat heartbeat(client_, step_, sync_);
     sync_.try_again();
   }
   std::string error() const override { return sync_.error(); }
@@ -135,11 +112,20 @@ class SyncedMachine final : public services::rollout::Machine {
   bool has_fallback() const override { return sync_.dir().has_fallback(); }
   void keep_as_fallback() override { sync_.dir().keep_as_fallback(); }
   void go_back() override {
-    const SyncHeartbeat heartbeat(client_, source_, sync_);
+    const SyncHeartbeat heartbeat(client_, step_, sync_);
     sync_.go_back();
   }
 
+  // Renders the templates again. False: it has lost its agent during a trial.
+  bool refresh(bool is_on_trial) {
+    const SyncHeartbeat heartbeat(client_, step_, sync_, is_on_trial ? Work::trial : Work::lasting);
+    sync_.refresh();
+    return !heartbeat.has_lost_agent();
+  }
+
  private:
+  using Work = SyncHeartbeat::Work;
+
   // Templates that have passed their stages only lack something, such as a service that is still to be registered.
   bool is_to_blame(const std::string& version, const Error& error) const {
     if (error.code == Errc::unreachable) return false;
@@ -151,6 +137,7 @@ class SyncedMachine final : public services::rollout::Machine {
   const StagedSource& source_;
   DirSync& sync_;
   const console::Interrupts& interrupts_;
+  StepRollout step_;                       // for heartbeats
   std::string ready_;                      // a version whose files have all arrived
   std::pair<std::string, Tags> compared_;  // a version that is whole with these tags
   std::string awaited_;                    // what the templates lack
@@ -225,15 +212,14 @@ void warn_of_slow_checks(const ApiClient& client, const SyncOptions& options, Du
 }
 
 // Templates follow the cluster meanwhile. False: interrupted.
-bool wait_for_next_step(const ApiClient& client, const StagedSource& source, const SyncOptions& options,
-                        DirSync& sync, const console::Interrupts& interrupts) {
+bool wait_for_next_step(Follower& follower, SyncedMachine& machine, const SyncOptions& options, const DirSync& sync,
+                        const console::Interrupts& interrupts) {
   if (!options.templates) return !interrupts.wait(kStepPauseMs);
   const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(kStepPauseMs);
   while (std::chrono::steady_clock::now() < end) {
     if (interrupts.wait(int{DirSync::kRefreshPoll.count()})) return false;
-    if (!sync.is_refresh_due()) continue;
-    const SyncHeartbeat heartbeat(client, source, sync);
-    sync.refresh();
+    if (sync.is_refresh_due() && !machine.refresh(follower.is_on_trial()))
+      follower.on_lost_agent(net::SystemClock().now().steady);
   }
   return true;
 }
@@ -271,7 +257,8 @@ int take_part(const SyncOptions& options, StepRollout first, const StagedSource&
   if (!has_run_before || memory.is_unproven) sync.distrust_present();
 
   // It may continue a turn that an earlier process has prepared.
-  SyncedMachine machine(*client, source, sync, interrupts, memory.fallback == services::rollout::kEmptyVersion);
+  SyncedMachine machine(*client, source, sync, interrupts, first,
+                        memory.fallback == services::rollout::kEmptyVersion);
   Follower follower(machine, first);
   net::SystemClock clock;
   bool has_begun = false;
@@ -304,7 +291,7 @@ int take_part(const SyncOptions& options, StepRollout first, const StagedSource&
     told = error;
     sync.tell_ready();
     const bool has_more_to_do = has_worked && *has_worked;
-    if (has_more_to_do ? interrupts.wait(0) : !wait_for_next_step(*client, source, options, sync, interrupts))
+    if (has_more_to_do ? interrupts.wait(0) : !wait_for_next_step(follower, machine, options, sync, interrupts))
       break;
   }
   if (has_begun) {

@@ -180,6 +180,11 @@ Result<bool> Follower::perform(Time now, const RolloutTask& task) {
   if (may_be_taken_back(task)) on_trial_ = task.version;
   held_.clear();
   kept_.clear();
+  if (*applied == Machine::Applied::unwatched) {
+    step_.fault.clear();
+    on_lost_agent(now);
+    return true;
+  }
   // A command that was ended together with this process has not failed.
   const bool is_finished = *applied != Machine::Applied::interrupted;
   step_.done = is_finished ? task.id : "";
@@ -243,6 +248,8 @@ void Follower::on_no_answer(Time now, Silence why, Duration waited, bool is_unhe
   // No task follows whose result would tell the others.
   if (why == Silence::refused && step_.done.empty()) step_.fault = machine_.error();
 }
+
+void Follower::on_lost_agent(Time now) { on_no_answer(now, Silence::agent_away, kStepMax); }
 
 StepRollout Follower::last_step() {
   // The agent may be ending at the same moment, so the sync saves its orderly end by itself.

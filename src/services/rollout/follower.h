@@ -35,7 +35,8 @@ class Machine {
   // See StepRollout::files.
   virtual std::optional<RolloutFiles> files() const { return std::nullopt; }
 
-  enum class Applied : std::uint8_t { changed, unchanged, interrupted };
+  // `unwatched`: its agent was away for kStepMax during a trial, so the commands were ended.
+  enum class Applied : std::uint8_t { changed, unchanged, interrupted, unwatched };
   // Gives the version to the machine's programs; error() has the result. Errors: it could not begin.
   virtual Result<Applied> apply(const std::string& version, bool is_trial) = 0;
   // Repeats what has failed in apply(), if that is due.
@@ -76,6 +77,10 @@ class Follower {
   // `waited`: for how long this step has waited in vain, as it does if the agent hangs.
   // `is_unhealthy`: as that step has said.
   void on_no_answer(Time now, Silence why = Silence::agent_away, Duration waited = {}, bool is_unhealthy = false);
+  // The machine has noticed by itself that the agent has been away for kStepMax.
+  void on_lost_agent(Time now);
+  // The machine may have a version that it must take back without its agent.
+  bool is_on_trial() const { return !on_trial_.empty() && machine_.has_fallback(); }
 
   // The process was told to end. Returns its last step, which needs no answer. finish() follows.
   StepRollout last_step();

@@ -95,13 +95,24 @@ void Rollouts::publish(Context& context, const Report& report) {
   registry_->on_command(context, Ask(CommandId{}, WriteState{{write}, true, true}));
 }
 
+void Rollouts::maybe_continue_trial(Context& context, const StepRollout& heartbeat) {
+  auto continued = Session::continue_by_heartbeat(context.config.name, context.now.steady, heartbeat);
+  Tracker* tracker = continued ? track(heartbeat.prefix) : nullptr;
+  if (!continued || tracker == nullptr) return;
+  Session& session = sessions_.emplace(heartbeat.prefix, *std::move(continued)).first->second;
+  session.on_start(context.now.wall);
+  tracker->on_report(context, context.config.name, session.report());
+  publish(context, session);
+}
+
 void Rollouts::on_command(Context& context, CommandId id, const StepRollout& step) {
   if (auto error = fault_of(step)) return refuse(context, id, *std::move(error));
   const auto running = sessions_.find(step.prefix);
   if (running != sessions_.end() && !running->second.report().is_stopped && running->second.holder() != step.holder)
     return refuse(context, id, error_of_other_holder(step.prefix, running->second.holder()));
   if (step.is_heartbeat) {
-    if (running != sessions_.end()) running->second.on_heartbeat(context.now.steady);
+    running != sessions_.end() ? running->second.on_heartbeat(context.now.steady)
+                               : maybe_continue_trial(context, step);
     return done<StepRollout>(context, id, RolloutTask{});
   }
   const std::string records = Ledger(*registry_, step.prefix).key("");

@@ -73,6 +73,21 @@ Session::Session(std::string self, const StepRollout& first)
   if (!first.has_gone_back && report_.phase != Phase::waiting && !report_.is_new) forget_last_task(first);
 }
 
+std::optional<Session> Session::continue_by_heartbeat(std::string self, Time now, StepRollout heartbeat) {
+  const Report saved = decode<Report>(heartbeat.memory);
+  if (saved.prefix != heartbeat.prefix || !is_trying(saved.phase) || saved.tried.empty()) return std::nullopt;
+  heartbeat.done = saved.trial;  // so this is no new process
+  heartbeat.has_gone_back = false;
+  Session session(std::move(self), heartbeat);
+  session.holder_ = heartbeat.holder;
+  session.process_ = heartbeat.process;
+  session.report_.is_edited = false;
+  session.task_max_ = heartbeat.task_max;
+  session.deadline_ = session.task_deadline_ = later(now, heartbeat.task_max);
+  session.on_heartbeat(now);
+  return session;
+}
+
 // The program may no longer have the version of that task. Without a new id, it would pass with the old version.
 void Session::forget_last_task(const StepRollout& step) {
   if (!step.fault.empty() && step.done.starts_with(report_.trial)) fail_trial(report_, step.fault);

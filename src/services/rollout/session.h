@@ -21,6 +21,10 @@ class Session {
  public:
   Session(std::string self, const StepRollout& first);
 
+  // The agent has restarted while the program is busy with a task, so that it only sends heartbeats. The others
+  // would give its turn away. None: it has no trial.
+  static std::optional<Session> continue_by_heartbeat(std::string self, Time now, StepRollout heartbeat);
+
   // Its agent or its sync has started.
   void on_start(WallTime now);
   RolloutTask step(Time now, const StepRollout& step, const Facts& facts, const Verdicts& verdicts);

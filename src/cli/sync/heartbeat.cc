@@ -1,0 +1,47 @@
+#include "cli/sync/heartbeat.h"
+
+#include "services/rollout/facts.h"
+
+namespace hearsay::cli {
+namespace {
+
+constexpr std::chrono::seconds kHeartbeatPause{1};
+constexpr std::chrono::seconds kHeartbeatPatience{2};
+
+}  // namespace
+
+SyncHeartbeat::SyncHeartbeat(const ApiClient& client, const StepRollout& step, DirSync& sync, Work work)
+    : sync_(sync) {
+  api::RolloutStep heartbeat{.prefix = step.prefix,
+                             .stages = step.stages,
+                             .holder = step.holder,
+                             .memory = work == Work::trial ? step.memory : "",
+                             .task_max_ms = step.task_max / std::chrono::milliseconds(1)};
+  heartbeat.heartbeat = true;
+  heartbeat.process = step.process;
+  if (work == Work::trial) sync.end_commands_if([this] { return notice_lost_agent(); });
+  thread_ = std::thread([this, client, heartbeat, ended = end_.get_future()] {
+    do {
+      const auto answer = client.call(api::kStepRollout, heartbeat, kHeartbeatPatience);
+      // A refusal is an answer, too. An agent of release 0.4 gives no other.
+      if (answer || (answer.error().code != Errc::unreachable && answer.error().code != Errc::timed_out))
+        answered_at_ = Clock::now();
+    } while (ended.wait_for(kHeartbeatPause) == std::future_status::timeout);
+  });
+}
+
+SyncHeartbeat::~SyncHeartbeat() {
+  sync_.end_commands_if({});
+  end_.set_value();
+  thread_.join();
+}
+
+bool SyncHeartbeat::notice_lost_agent() {
+  if (!has_lost_agent_ && Clock::now() - answered_at_.load() >= services::rollout::kStepMax) {
+    has_lost_agent_ = true;
+    sync_.print_message("its agent has not answered for 10s, so nobody watches this version; the command is ended");
+  }
+  return has_lost_agent_;
+}
+
+}  // namespace hearsay::cli
