@@ -333,7 +333,7 @@ void Session::watch_health(const Input& in) {
 }
 
 Duration Session::recovery_time(const StepRollout& step) const {
-  if (report_.may_be_booting()) return step.soak + kRecoveryMax;
+  if (report_.may_be_booting() || has_boot_script_fetched_) return step.soak + kRecoveryMax;
   return was_healthy_.value_or(false) ? std::min(step.soak, kRecoveryMax) : step.soak;
 }
 

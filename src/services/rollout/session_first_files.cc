@@ -56,6 +56,7 @@ void Session::wait_without_files() {
 void Session::follow_boot_script(const Input& in) {
   has_boot_script_fetched_ = true;
   was_ever_healthy_ = false;
+  was_healthy_.reset();
   running_since_ = in.now;
   const bool is_step_of_sync = !in.step.process.empty();
   if (is_step_of_sync) report_.awaits_sync = false;

@@ -174,6 +174,7 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
   undone_interruptions_ = report_.has == report_.fallback ? report_.interruptions : 0;
   had_planned_turn_ = &run == &in.facts.present;
   was_healthy_ = step.unhealthy.empty();
+  has_boot_script_fetched_ = false;
   had_contact_ = !in.facts.is_cut_off;
 }
 
