@@ -381,6 +381,26 @@ def test_a_long_command_is_ended_and_undone_if_the_agent_stays_away(fleet, tmp_p
     assert has(first) == "slow"
 
 
+def test_a_long_command_is_ended_and_undone_if_the_agent_leaves_and_starts_alone(fleet, tmp_path):
+    first, second = begin_long_command(fleet, tmp_path)
+    run(first, "leave")
+    first.process.wait()
+    first.flags = ["--data-dir", first.home / "data"]
+    first.port += 1  # or the others would find it again, because it is one of their seeds
+    first.start()
+    wait_until("it has gone back", lambda: seen(first).endswith("slow2"), 30)
+    wait_until("the next one has its turn", lambda: "slow" in seen(second), 60)
+
+
+def test_a_sync_that_is_killed_while_its_agent_restarts_passes_no_turn_on(fleet, tmp_path):
+    first, second = begin_long_command(fleet, tmp_path)
+    first.end(signal.SIGTERM)
+    first.sync.kill()
+    first.start()
+    wait_until("it is blocked", lambda: rollout(second).get("cause") == "member_silent", 60)
+    assert "slow" not in seen(second)
+
+
 def test_a_member_whose_agent_has_restarted_is_listed_only_once(fleet):
     first, second = fleet.in_order(2)
     first.sync.kill()

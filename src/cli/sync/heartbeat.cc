@@ -23,7 +23,7 @@ SyncHeartbeat::SyncHeartbeat(const ApiClient& client, const StepRollout& step, D
   thread_ = std::thread([this, client, heartbeat, ended = end_.get_future()] {
     do {
       const auto answer = client.call(api::kStepRollout, heartbeat, kHeartbeatPatience);
-      // A refusal is an answer, too. An agent of release 0.4 gives no other.
+      // Other refusals are answers, too. An agent of release 0.4 gives only those.
       if (answer || (answer.error().code != Errc::unreachable && answer.error().code != Errc::timed_out))
         answered_at_ = Clock::now();
     } while (ended.wait_for(kHeartbeatPause) == std::future_status::timeout);
@@ -39,7 +39,8 @@ SyncHeartbeat::~SyncHeartbeat() {
 bool SyncHeartbeat::notice_lost_agent() {
   if (!has_lost_agent_ && Clock::now() - answered_at_.load() >= services::rollout::kStepMax) {
     has_lost_agent_ = true;
-    sync_.print_message("its agent has not answered for 10s, so nobody watches this version; the command is ended");
+    sync_.print_message(
+        "its agent has been away or cut off for 10s, so nobody watches this version; the command is ended");
   }
   return has_lost_agent_;
 }

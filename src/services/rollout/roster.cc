@@ -96,6 +96,16 @@ bool lacks_result_of_trial(const Facts& facts, const Participant& member, const 
          (!end.has_vouched_for_end() || has_later_word);
 }
 
+// Its agent is back from a shutdown in its trial, so the machine has not ended. But no sync has said that it has
+// gone back. That may have been killed, or may have yet to follow a boot script.
+bool may_keep_version_unwatched(const Facts& facts, const Participant& member) {
+  const Report& report = member.report;
+  const bool is_unfinished = report.phase == Phase::applying || report.phase == Phase::soaking;
+  if (!member.is_agent_up || member.is_reporting || member.is_barred || !is_unfinished) return false;
+  const bool is_current = report.trial == facts.present.trial() || report.trial == facts.good.trial();
+  return is_current && !report.is_new && report.format >= kReportFormat;
+}
+
 Presence presence_without_result(const Participant& member, Duration absent_for) {
   // It will never clear up its doubt if it stays away.
   if (member.is_barred && member.has_said_farewell && !member.barred_word.note.empty()) return Presence::down;
@@ -242,9 +252,7 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
     presence = status == Status::left || seems_failed(members, id) ? Presence::down : Presence::unsure;
     if (member.is_barred) presence = Presence::removed;  // no report will come
   }
-  // Only its agent has restarted, and no sync is running that would take back the files of its boot script.
-  if (presence == Presence::departed && member.report.awaits_sync && member.is_agent_up && !member.is_barred)
-    presence = Presence::unsure;
+  if (presence == Presence::departed && may_keep_version_unwatched(facts, member)) presence = Presence::unsure;
   CHECK(presence != Presence::up || (member.is_reporting && !member.is_barred));
 
   // The time that a member was away does not count as time that it has let its turn wait.

@@ -105,16 +105,27 @@ void Rollouts::maybe_continue_trial(Context& context, const StepRollout& heartbe
   publish(context, session);
 }
 
+// Its answer has no task, so only a refusal can make the program go back.
+void Rollouts::on_heartbeat(Context& context, CommandId id, const StepRollout& heartbeat) {
+  if (!sessions_.contains(heartbeat.prefix)) maybe_continue_trial(context, heartbeat);
+  if (const auto found = sessions_.find(heartbeat.prefix); found != sessions_.end()) {
+    found->second.on_heartbeat(context.now.steady);
+    Tracker& tracker = trackers_.at(report_key(heartbeat.prefix));
+    tracker.refresh(context);
+    if (found->second.is_unwatched(tracker.facts()))
+      return refuse(context, id,
+                    {Errc::unreachable, "this agent has not found the other members since its restart",
+                     "go back if that lasts for 10 s, because they give this member's turn away"});
+  }
+  done<StepRollout>(context, id, RolloutTask{});
+}
+
 void Rollouts::on_command(Context& context, CommandId id, const StepRollout& step) {
   if (auto error = fault_of(step)) return refuse(context, id, *std::move(error));
   const auto running = sessions_.find(step.prefix);
   if (running != sessions_.end() && !running->second.report().is_stopped && running->second.holder() != step.holder)
     return refuse(context, id, error_of_other_holder(step.prefix, running->second.holder()));
-  if (step.is_heartbeat) {
-    running != sessions_.end() ? running->second.on_heartbeat(context.now.steady)
-                               : maybe_continue_trial(context, step);
-    return done<StepRollout>(context, id, RolloutTask{});
-  }
+  if (step.is_heartbeat) return on_heartbeat(context, id, step);
   const std::string records = Ledger(*registry_, step.prefix).key("");
   if (!answer_in<kv::IsPermitted>(registry_->read(kv::IsPermitted{records, ""}, {})))
     return refuse(

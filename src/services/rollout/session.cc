@@ -11,6 +11,9 @@
 namespace hearsay::services::rollout {
 namespace {
 
+// For an agent that restarts in a trial. Together with the restart, it must be less than kAbsentWait.
+constexpr Duration kFindingFleetMax = std::chrono::seconds(4);
+
 std::string overdue_note(Duration task_max) {
   return "its sync has not applied the version within " + base::duration_text(task_max);
 }
@@ -84,7 +87,6 @@ std::optional<Session> Session::continue_by_heartbeat(std::string self, Time now
   session.report_.is_edited = false;
   session.task_max_ = heartbeat.task_max;
   session.deadline_ = session.task_deadline_ = later(now, heartbeat.task_max);
-  session.on_heartbeat(now);
   return session;
 }
 
@@ -149,6 +151,12 @@ void Session::on_silence(const std::string& good) {
   deadline_ = kNever;
 }
 
+bool Session::is_unwatched(const Facts& facts) const {
+  const bool is_over = report_.passed == report_.tried && facts.is_good(report_.tried);
+  const bool has_turn = is_trying(report_.phase) && !report_.is_new && !is_over;
+  return has_turn && !has_crashed_after_passing_ && !facts.knows_fleet && !facts.shown().orders.is_at_once;
+}
+
 bool Session::can_vouch_for_end(const Facts& facts) const {
   if (report_.phase == Phase::failed || has_crashed_after_passing_) return false;
   // The receivers may still see it in the trial that has failed, unless it has announced another one since.
@@ -188,6 +196,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   } else if (is_trying(report_.phase) && is_done(step) && !has_finished(facts.good.version)) {
     watch(in);
   }
+  if (is_unwatched(facts) && now - running_since_ >= kFindingFleetMax) withdraw_from_trial(report_);
   if (step.is_stopping) {
     end_in_order(report_);
   } else if (facts.blocked_by == Rollout::Cause::none) {

@@ -39,6 +39,8 @@ class Session {
   // It was barred in its trial, and its sync has yet to go back.
   bool is_going_back() const { return is_going_back_; }
   bool has_failed_while_barred() const { return is_barred_ && report_.phase == Phase::failed; }
+  // Its agent has restarted during its turn, and has not found the fleet since. That may have given the turn away.
+  bool is_unwatched(const Facts& facts) const;
   // Whether others may continue without this member on its mere word that it ends. They may lack its report.
   bool can_vouch_for_end(const Facts& facts) const;
   // See OrderlyEnd::run_before.

@@ -16,6 +16,19 @@ TEST_F(RolloutSession, a_fix_has_the_soak_time_to_make_a_member_healthy) {
   EXPECT_EQ(run(1), "old");
 }
 
+TEST_F(RolloutSession, goes_back_if_its_restarted_agent_does_not_find_the_fleet) {
+  own().passed = "old";
+  machine.memory = encode(own());
+  reboot();
+  EXPECT_EQ(run(5), "new");
+  run_without_agent(1);
+  facts.knows_fleet = false;
+  EXPECT_EQ(run(4), "new");
+  EXPECT_EQ(run(1), "old");
+  facts.knows_fleet = true;
+  EXPECT_EQ(run(5), "new");
+}
+
 TEST_F(RolloutSession, a_check_from_before_the_end_of_the_task_neither_passes_nor_fails_it) {
   checked_at = now + 2s;
   run(60);
