@@ -399,6 +399,7 @@ def test_a_sync_that_is_killed_while_its_agent_restarts_passes_no_turn_on(fleet,
     first.start()
     wait_until("it is blocked", lambda: rollout(second).get("cause") == "member_silent", 60)
     assert "slow" not in seen(second)
+    assert "its agent is up, but its sync has not reported" in run(second, "rollout status web")
 
 
 def test_a_member_whose_agent_has_restarted_is_listed_only_once(fleet):

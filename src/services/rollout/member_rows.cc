@@ -39,7 +39,8 @@ MemberState reported_state(const Facts& facts, const Participant& member, bool i
 
 // Every member without a present report has the state `down`, but only some of them are.
 const char* why_not_up(const Participant& member) {
-  if (member.has_said_farewell) return "it has left or shut down, and has not reported how its trial ended";
+  if (member.has_said_farewell && (!member.is_agent_up || member.is_reporting))
+    return "it has left or shut down, and has not reported how its trial ended";
   if (member.is_agent_up) return "its agent is up, but its sync has not reported since that agent started";
   return member.presence == Presence::unsure ? "it is suspect, or has just returned" : "";
 }
