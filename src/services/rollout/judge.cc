@@ -99,8 +99,10 @@ class Judge {
   void ask_for_plan() {
     const bool may_miss_one = !run_.orders.is_at_once && (!facts_.unheard.empty() || facts_.awaits_reports);
     // A plan is due even if all that count are down. Only it tells a new machine that it is not the whole fleet.
+    // Without a good version, it also tells them that this is not the first one, so members that have gone matter.
     const auto counts = [this](const auto& member) {
-      return member.second.is_known() && is_counted(member.second, facts_.version_age);
+      return member.second.is_known() &&
+             (is_counted(member.second, facts_.version_age) || facts_.good.version.empty());
     };
     if (!may_miss_one && std::ranges::any_of(facts_.members, counts)) verdict_.due = Due::plan;
     show(wait_for_plan(judged_));
