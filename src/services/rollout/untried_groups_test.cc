@@ -93,6 +93,9 @@ TEST_F(RolloutUntriedGroups, two_versions_do_not_try_the_same_change_at_once) {
   set("gh", Phase::announced);
   EXPECT_TRUE(judge(facts).late.may_begin.empty());
   EXPECT_EQ(verdict().delayed, Names{"h"});
+  set("h", Presence::down);
+  EXPECT_TRUE(judge(facts).late.may_begin.empty()) << "the halt is not recorded yet";
+  set("h", Presence::up);
   set("g", Phase::soaking);
   report_of("g").tried = "new";
   report_of("g").trial = facts.good.trial();

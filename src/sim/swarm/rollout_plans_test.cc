@@ -211,6 +211,7 @@ TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
       {1672852, "a new machine had not seen two shutdowns, and took its turn in the pause after them"},
       {1691826, "a boot script got the turn of a newer version, and the service then had no time to boot"},
       {1735852, "all members had left a first version that failed, and new ones took the next for the first"},
+      {1753576, "a machine crashed in its turn, and a late one got the same change before the halt was recorded"},
       {1542343,
        "the simulated syncs named no group for a tagged file, so a machine without it was its first stage"},
   };
