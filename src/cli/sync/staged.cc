@@ -228,10 +228,10 @@ bool wait_for_next_step(Follower& follower, SyncedMachine& machine, const SyncOp
 class RolloutNews {
  public:
   void maybe_print(const ApiClient& client, const StagedSource& source, DirSync& sync) {
-    constexpr std::chrono::seconds kPause{2};  // the status lists all members
+    constexpr std::chrono::seconds kNewsPause{2};  // the status lists all members
     const auto now = std::chrono::steady_clock::now();
     if (now < next_look_) return;
-    next_look_ = now + kPause;
+    next_look_ = now + kNewsPause;
     const auto rollout = ask_rollout_status(client, source.prefix);
     if (!rollout || rollout->now.state == name_of(Rollout::State::done)) return;
     if (std::exchange(printed_, rollout->line) != rollout->line) sync.print_message(rollout->line);
