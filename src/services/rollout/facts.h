@@ -84,6 +84,7 @@ struct Participant {
     return presence == Presence::departed && has_begun(report.phase) && report.phase != Phase::passed &&
            absent_for < kAbsentWait;
   }
+  bool is_going_back_from(const std::string& trial) const { return is_going_back() && report.trial == trial; }
   bool is_silent() const { return presence == Presence::down || presence == Presence::removed; }
   // A node that has started since a member went down never gets that member's report.
   bool is_known() const { return !report.prefix.empty(); }

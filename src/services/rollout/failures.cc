@@ -124,11 +124,10 @@ std::size_t shutdown_limit(const JudgedRun& judged) {
 
 std::optional<End> find_reported_failure(const JudgedRun& judged) {
   for (const auto& [name, member] : judged.facts.members) {
-    const bool counts = !judged.is_skipped(name);
-    if (counts && judged.phase_with_version(member) == Phase::failed)
-      return halt_by(judged, name, name + ": " + member.report.note);
+    if (judged.has_failed(name, member)) return halt_by(judged, name, name + ": " + member.report.note);
     if (auto failure = find_failure_passed_on(judged, member.report)) return failure;
-    if (auto failure = counts ? find_past_failure(judged, name, member) : std::nullopt) return failure;
+    if (judged.is_skipped(name)) continue;
+    if (auto failure = find_past_failure(judged, name, member)) return failure;
   }
   for (const auto& [name, doubts] : judged.facts.bystander_doubts) {
     if (auto failure = find_failure_passed_on(judged, doubts)) return failure;
@@ -139,9 +138,7 @@ std::optional<End> find_reported_failure(const JudgedRun& judged) {
 std::optional<End> find_lost_member(const JudgedRun& judged) {
   const std::set<std::string> lost_by_others = members_lost_by_others(judged);
   for (const auto& [name, member] : judged.facts.members) {
-    // This node may have missed a farewell that the plan's author has heard.
-    const bool has_departed = !judged.is_late && judged.run.plan && judged.run.plan->gone.contains(name);
-    if (!member.is_silent() || judged.is_skipped(name) || has_departed) continue;
+    if (!judged.is_silent_without_excuse(name, member)) continue;
     if (!judged.is_watched(member) && !lost_by_others.contains(name)) continue;
     const std::string& doubt = member.barred_word.note;
     End failure = halt_by(judged, name, name + how_it_fell_silent(member) + (doubt.empty() ? "" : "; " + doubt));

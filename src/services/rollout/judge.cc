@@ -347,7 +347,7 @@ class Judge {
   Verdict verdict_{{facts_.prefix, run_.version, facts_.good.version}};
   Queue& queue_ = verdict_.queue;
   Rollout& out_ = verdict_.rollout;
-  const JudgedRun judged_{facts_, run_, queue_};
+  const JudgedRun judged_{{facts_, run_}, queue_};
   const bool is_late_ = judged_.is_late;
   const std::string& trial_ = judged_.trial;
 };

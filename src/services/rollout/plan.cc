@@ -193,11 +193,11 @@ class Revision {
     const Phase phase = member.phase_in(trial_);
     const bool was_interrupted = member.report.trial == trial_ && member.report.interruptions > 0;
     if (member.presence == Presence::departed) {
-      const bool is_unfinished = has_begun(phase) && phase != Phase::passed;
       // One that is only barred keeps running the version for a while, even if it has passed. If its turn had come,
       // its word that it has begun may still be on the way.
-      const bool is_going_back = is_unfinished || (member.is_barred && place < queue_.open());
-      if (is_going_back && member.absent_for < kAbsentWait) return false;
+      const bool is_just_barred = member.is_barred && place < queue_.open() && member.absent_for < kAbsentWait;
+      if (member.is_going_back_from(trial_) || is_just_barred) return false;
+      const bool is_unfinished = has_begun(phase) && phase != Phase::passed;
       // An announcement harms no machine, and a member that is only barred keeps running.
       const bool was_trying = is_unfinished && (is_trying(phase) || (member.end && member.end->was_trying));
       if ((was_trying && has_ended_in_order(member)) || was_interrupted) note_interruption(name);

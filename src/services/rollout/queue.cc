@@ -286,7 +286,7 @@ Queue late_queue(const Facts& facts) {
     if (member.is_up() || (!is_excused && is_counted(member, {}))) queue.counted.push_back(name);
     const Report& report = member.report;
     const bool tries_another = has_begun(report.phase) && report.trial != trial;
-    const bool is_there = member.may_be_up() || (member.is_going_back() && report.trial == trial && report.is_late);
+    const bool is_there = member.may_be_up() || (member.is_going_back_from(trial) && report.is_late);
     if (!is_there || (tries_another && !keeps_turn(name)) || report.is_new) continue;
     if (is_behind(report, facts) || (report.is_late && member.phase_in(trial) == Phase::passed))
       queue.order.push_back(name);

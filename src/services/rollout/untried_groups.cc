@@ -11,16 +11,6 @@ bool are_present_groups_known(const Facts& facts) {
       facts.members, [&](const auto& entry) { return entry.second.report.all_groups_of == facts.present.version; });
 }
 
-// It has failed or fallen silent in its turn. Only the record of that halt will tell the other run of it.
-bool is_halt_due_for(const Facts& facts, const Run& run, const std::string& name) {
-  const Participant& member = facts.member(name);
-  const bool is_late = &run == &facts.good;
-  if (run.halt || (is_late ? run.orders.left_out : run.orders.skipped).contains(name)) return false;
-  const bool is_excused = is_late ? !member.report.is_late : run.plan && run.plan->gone.contains(name);
-  const Phase phase = member.phase_in(run.trial());
-  return phase == Phase::failed || (member.is_silent() && has_begun(phase) && !is_excused);
-}
-
 bool is_suspect_in_any_version(const Facts& facts, const std::string& name) {
   const std::string ending = group_id("", name);
   return std::ranges::any_of(facts.suspect_groups, [&](const std::string& id) { return id.ends_with(ending); });
@@ -71,18 +61,19 @@ std::set<std::string> newly_tried_groups(const Facts& facts, const Queue& queue)
 OtherRunsTurns::OtherRunsTurns(const Facts& facts, const Run& run) : facts_(facts), is_late_(&run == &facts.good) {
   if (facts.untried_groups.empty() || run.orders.is_at_once) return;
   const std::string trial = run.trial();
-  const Run& other = is_late_ ? facts.present : facts.good;
+  const WatchedRun other{facts, is_late_ ? facts.present : facts.good};
   for (const auto& [name, member] : facts.members) {
     if (member.report.trial == trial) continue;
-    if (member.may_be_up() || member.is_going_back() || is_halt_due_for(facts, other, name))
+    if (member.may_be_up() || member.is_going_back() || other.is_halt_due_for(name, member))
       note_use_by(name, run, other);
   }
   if (is_late_)
     left_to_newer_version_ = group_ids(run.version, {std::from_range, groups_left_to_newer_version(facts)});
 }
 
-void OtherRunsTurns::note_use_by(const std::string& name, const Run& run, const Run& other) {
-  const Report& report = facts_.member(name).report;
+void OtherRunsTurns::note_use_by(const std::string& name, const Run& run, const WatchedRun& other) {
+  const Participant& member = facts_.member(name);
+  const Report& report = member.report;
   const auto add = [&](const std::string& version, MembersByGroup& users) {
     for (const std::string& group : facts_.untried_groups) {
       if (report.groups.contains(group_id(version, group))) users.emplace(group_id(run.version, group), name);
@@ -90,9 +81,9 @@ void OtherRunsTurns::note_use_by(const std::string& name, const Run& run, const 
   };
   // Its version may be neither of the two any more, because it finishes its first commands in any case.
   if (report.phase == Phase::applying || report.phase == Phase::soaking) return add(report.tried, trying_);
-  if (report.phase == Phase::waiting || report.trial != other.trial()) return;
-  if (report.phase == Phase::announced) add(other.version, announced_);
-  if (report.phase == Phase::failed && !other.halt) add(report.tried, trying_);  // until the halt is recorded
+  if (other.phase_with_version(member) == Phase::announced) add(other.run.version, announced_);
+  // Only the record of the halt will tell this run of that failure.
+  if (other.phase_with_version(member) == Phase::failed && !other.run.halt) add(report.tried, trying_);
 }
 
 bool OtherRunsTurns::holds_back(const std::string& name) const {

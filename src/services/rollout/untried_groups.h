@@ -11,6 +11,7 @@
 #include <string>
 
 #include "services/rollout/queue.h"
+#include "services/rollout/watched_run.h"
 
 namespace hearsay::services::rollout {
 
@@ -37,7 +38,7 @@ class OtherRunsTurns {
  private:
   // All groups have their ids of this run.
   using MembersByGroup = std::multimap<std::string, std::string>;
-  void note_use_by(const std::string& name, const Run& run, const Run& other);
+  void note_use_by(const std::string& name, const Run& run, const WatchedRun& other);
   bool is_in_use_by_another(const std::string& name, const MembersByGroup& users) const;
 
   const Facts& facts_;

@@ -106,6 +106,20 @@ TEST_F(RolloutUntriedGroups, two_versions_do_not_try_the_same_change_at_once) {
   EXPECT_EQ(allowed(), "h");
 }
 
+TEST_F(RolloutUntriedGroups, a_failure_in_an_earlier_run_of_the_newer_version_holds_back_late_members_too) {
+  add_new_machines("gh");
+  facts.present = {.version = "next", .id = "4", .other_trials = {"3.0"}};
+  report_of("h").groups = group_ids("next", {"db"});
+  report_of("h").all_groups = {"db"};
+  report_of("h").all_groups_of = "next";
+  EXPECT_EQ(judge(facts).late.may_begin, Names{"g"});
+  set("h", Phase::failed);
+  report_of("h").trial = "3.0";
+  report_of("h").tried = "next";
+  ASSERT_EQ(judge(facts).present.due, Verdict::Due::halt);
+  EXPECT_TRUE(judge(facts).late.may_begin.empty());
+}
+
 TEST_F(RolloutUntriedGroups, a_change_that_is_being_replaced_gets_no_turn) {
   add_new_machines("g");
   facts.present = {"next", "4"};
