@@ -392,6 +392,34 @@ def test_a_long_command_is_ended_and_undone_if_the_agent_leaves_and_starts_alone
     wait_until("the next one has its turn", lambda: "slow" in seen(second), 60)
 
 
+def test_a_member_whose_agent_returns_late_and_alone_has_gone_back_before_the_next_one_begins(fleet, tmp_path):
+    order = tmp_path / "order"
+    first, second, _ = fleet.in_order(3, soak="40s", then=f"{FAILS_IF_BAD}; cat $HEARSAY_DIR/conf >> {order}")
+    run(second, "kv put web/conf 3")
+    wait_until("it is watched", lambda: "is being watched" in rollout(second)["reason"], 60)
+    run(first, "leave")
+    first.process.wait()
+    first.flags = ["--data-dir", first.home / "data"]
+    first.port += 1
+    time.sleep(8)  # so it is back just before the sync gives up on it
+    first.start()
+    wait_until("the next one has its turn", lambda: has(second) == "3", 60)
+    assert order.read_text().partition("3")[2].startswith("2")
+
+
+def test_a_new_machine_is_watched_again_if_its_agent_restarts_during_its_first_command(fleet, tmp_path):
+    [old] = fleet.in_order(1)
+    new = fleet.add()
+    fleet.sync(new, then=f"{FAILS_IF_BAD}; sleep 100")
+    wait_until("the command runs", lambda: (new.home / "seen").exists(), 60)
+    new.end(signal.SIGTERM)
+    wait_until("it is missed", lambda: new.name not in names_up(old))
+    new.start()
+    wait_until("it reports again", lambda: new.name in names_up(old), 20)
+    new.sync.kill()
+    wait_until("its end counts", lambda: rollout(old)["state"] == "halted", 60)
+
+
 def test_a_sync_that_is_killed_while_its_agent_restarts_passes_no_turn_on(fleet, tmp_path):
     first, second = begin_long_command(fleet, tmp_path)
     first.end(signal.SIGTERM)

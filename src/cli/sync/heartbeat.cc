@@ -15,7 +15,7 @@ SyncHeartbeat::SyncHeartbeat(const ApiClient& client, const StepRollout& step, D
   api::RolloutStep heartbeat{.prefix = step.prefix,
                              .stages = step.stages,
                              .holder = step.holder,
-                             .memory = work == Work::trial ? step.memory : "",
+                             .memory = step.memory,
                              .task_max_ms = step.task_max / std::chrono::milliseconds(1)};
   heartbeat.heartbeat = true;
   heartbeat.process = step.process;

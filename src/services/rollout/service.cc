@@ -37,6 +37,13 @@ Error error_of_other_holder(const std::string& prefix, const std::string& holder
           "stop that, and wait 10 s; if it has died during a task, start it again under the same name"};
 }
 
+// A program goes back 10 s after the last answer, which is before the others give its turn away. So an agent that
+// they cannot watch must not answer.
+Error error_of_unwatched_trial() {
+  return {Errc::unreachable, "this agent has not found the other members since its restart",
+          "go back if that lasts for 10 s, because they give this member's turn away"};
+}
+
 // A participant whose agent restarts has no report for a moment, but it keeps its row. A suspect may be one that
 // has shut down before this node started.
 std::vector<std::string> members_not_taking_part(const component::Context& context, const Facts& facts,
@@ -112,10 +119,7 @@ void Rollouts::on_heartbeat(Context& context, CommandId id, const StepRollout& h
     found->second.on_heartbeat(context.now.steady);
     Tracker& tracker = trackers_.at(report_key(heartbeat.prefix));
     tracker.refresh(context);
-    if (found->second.is_unwatched(tracker.facts()))
-      return refuse(context, id,
-                    {Errc::unreachable, "this agent has not found the other members since its restart",
-                     "go back if that lasts for 10 s, because they give this member's turn away"});
+    if (found->second.is_unwatched(tracker.facts())) return refuse(context, id, error_of_unwatched_trial());
   }
   done<StepRollout>(context, id, RolloutTask{});
 }
@@ -125,13 +129,13 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
   const auto running = sessions_.find(step.prefix);
   if (running != sessions_.end() && !running->second.report().is_stopped && running->second.holder() != step.holder)
     return refuse(context, id, error_of_other_holder(step.prefix, running->second.holder()));
-  if (step.is_heartbeat) return on_heartbeat(context, id, step);
   const std::string records = Ledger(*registry_, step.prefix).key("");
   if (!answer_in<kv::IsPermitted>(registry_->read(kv::IsPermitted{records, ""}, {})))
     return refuse(
         context, id,
         {Errc::wrong_state, "kv.signers require signatures for " + records + ", where members write their records",
          "name narrower prefixes there"});
+  if (step.is_heartbeat) return on_heartbeat(context, id, step);
   Tracker* tracker = track(step.prefix);
   if (tracker == nullptr)
     return refuse(context, id,
@@ -151,6 +155,8 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
   if (is_new || own == tracker->facts().members.end() || !own->second.is_reporting ||
       is_news(own->second.report, report_to_publish(context, session)))
     publish(context, session);
+  if (goes_back_by_itself(step) && session.is_unwatched(tracker->facts()))
+    return refuse(context, id, error_of_unwatched_trial());
   done<StepRollout>(context, id, task);
 }
 

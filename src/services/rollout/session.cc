@@ -11,7 +11,7 @@
 namespace hearsay::services::rollout {
 namespace {
 
-// For an agent that restarts in a trial. Together with the restart, it must be less than kAbsentWait.
+// For an agent that restarts in the trial of a program that does not go back by itself.
 constexpr Duration kFindingFleetMax = std::chrono::seconds(4);
 
 std::string overdue_note(Duration task_max) {
@@ -196,7 +196,8 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   } else if (is_trying(report_.phase) && is_done(step) && !has_finished(facts.good.version)) {
     watch(in);
   }
-  if (is_unwatched(facts) && now - running_since_ >= kFindingFleetMax) withdraw_from_trial(report_);
+  if (!goes_back_by_itself(step) && is_unwatched(facts) && now - running_since_ >= kFindingFleetMax)
+    withdraw_from_trial(report_);
   if (step.is_stopping) {
     end_in_order(report_);
   } else if (facts.blocked_by == Rollout::Cause::none) {

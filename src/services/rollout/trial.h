@@ -29,6 +29,8 @@ void end_in_order(Report& report);
 // Whether a sync has saved this when it went back or ended. Any other report without a trial may be from a backup
 // that was made before the trial.
 bool has_left_trial_by_itself(const Report& saved);
+// Whether the program leaves its trial if its steps fail for kStepMax. Those for release 0.4 do not.
+inline bool goes_back_by_itself(const StepRollout& step) { return step.has_gone_back.has_value(); }
 // With or without a failure. If the step has a fault and no `done`, going back has not worked.
 bool says_it_has_gone_back(const StepRollout& step);
 
