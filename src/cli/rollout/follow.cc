@@ -17,6 +17,7 @@
 #include "cli/rollout/summary.h"
 #include "console/interrupts.h"
 #include "hearsay/holders.h"
+#include "services/rollout/facts.h"
 
 namespace hearsay::cli {
 namespace {
@@ -64,6 +65,7 @@ class FollowedRollout {
     maybe_warn_of_halted_changes(client);
     running_at_ = seen_at_;
     note_passed_members();
+    note_applying_members();
     has_seen_stages_ = has_seen_stages_ || last_.now.version != last_.good;
     await_success(client);
   }
@@ -116,6 +118,21 @@ class FollowedRollout {
     for (const api::RolloutMember& member : last_.members) {
       if (is_in_state(member, Rollout::MemberState::passed)) passed_[member.name] = member;
     }
+  }
+
+  // One that stops reporting then is remembered for a while. Its agent may only be restarting, or it has died of
+  // the version, and the halt is on its way.
+  void note_applying_members() {
+    for (const api::RolloutMember& member : last_.members) {
+      if (is_in_state(member, Rollout::MemberState::applying) && last_.now.version == last_.good &&
+          member.version != last_.good) {
+        applying_at_[member.name] = seen_at_;
+      } else if (!is_in_state(member, Rollout::MemberState::down)) {
+        applying_at_.erase(member.name);
+      }
+    }
+    std::erase_if(applying_at_,
+                  [this](const auto& entry) { return seen_at_ - entry.second >= services::rollout::kAbsentWait; });
   }
 
   std::vector<api::RolloutMember> members_with_version() const {
@@ -226,6 +243,9 @@ class FollowedRollout {
     }
     const auto lacking = members_lacking_good(last_);
     if (!lacking.empty()) return tell("waiting for " + base::listed(lacking));
+    if (const std::vector<std::string> missed(std::from_range, applying_at_ | std::views::keys); !missed.empty())
+      return tell("waiting a few seconds for these, which stopped reporting while they applied it: " +
+                  base::listed(missed));
     // A new member that is not healthy yet may still halt it.
     for (const api::RolloutMember& member : last_.members) {
       if (is_in_state(member, Rollout::MemberState::soaking) && !member.note.empty())
@@ -278,8 +298,9 @@ class FollowedRollout {
   std::optional<std::string> version_;
   api::Rollout last_;
   RolloutProgress told_;
-  std::set<std::string> told_notes_;                  // of these members
-  std::map<std::string, api::RolloutMember> passed_;  // their rows, which go when their machines end
+  std::set<std::string> told_notes_;                      // of these members
+  std::map<std::string, api::RolloutMember> passed_;      // their rows, which go when their machines end
+  std::map<std::string, Clock::time_point> applying_at_;  // the last good version
   bool has_ended_ = false;
   bool has_seen_stages_ = false;
   bool has_looked_for_halted_changes_ = false;
