@@ -56,7 +56,8 @@ std::string notes_of_members(const api::Rollout& rollout) {
   for (const api::RolloutMember& member : rollout.members) {
     // One that has ended in its trial may have been unhealthy by then.
     const bool matters = !is_left_out(member) || std::ranges::count(rollout.ended_in_trial, member.name) > 0;
-    if (member.note.empty() || !matters || rollout.line.ends_with(member.note)) continue;
+    const bool may_have_died = member.note.starts_with(services::rollout::kWentDownInOtherTrial);
+    if (member.note.empty() || !(matters || may_have_died) || rollout.line.ends_with(member.note)) continue;
     if (++count <= kNotesMax) text += printable(member.name + ": " + member.note) + "\n";
   }
   return text;

@@ -221,8 +221,10 @@ class Judge {
     if (!verdict_.is_confirmed && !verdict_.stage_id.empty()) list_missing_confirmations();
     verdict_.lacks_share = !has_share && queue_.missed_bystanders.empty();
     verdict_.has_nobody_to_try = queue_.counted.empty();
-    if (has_share && awaits_other_run && queue_.begun == queue_.passed) return show(wait_for_other_run(judged_));
-    show(has_share ? wait_in_stage(judged_, verdict_.due != Due::nothing) : wait_for_share(judged_));
+    if (!has_share) return show(wait_for_share(judged_));
+    if (awaits_other_run && queue_.begun == queue_.passed) return show(wait_for_other_run(judged_));
+    if (auto wait = wait_for_busy_members(judged_, verdict_.unconfirmed_by)) return show(*std::move(wait));
+    show(wait_in_stage(judged_, verdict_.due != Due::nothing));
   }
 
   // The queue returns to the first stage when all that have passed are gone, even while a later one is being tried.

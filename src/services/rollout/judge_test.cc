@@ -36,6 +36,14 @@ TEST_F(RolloutJudge, the_first_stage_waits_until_most_members_have_confirmed_it)
   EXPECT_TRUE(verdict().is_confirmed);
 }
 
+TEST_F(RolloutJudge, members_that_are_too_busy_to_confirm_a_turn_are_named_and_block_nothing) {
+  set("a", Phase::announced, 1min);
+  confirm("abc");
+  for (const char* name : {"d", "e", "f"}) facts.members.at(name).report.has.clear();
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::running);
+  EXPECT_TRUE(verdict().rollout.reason.ends_with(" are still running commands")) << verdict().rollout.reason;
+}
+
 TEST_F(RolloutJudge, a_member_of_the_second_stage_waits_until_the_first_has_heard_of_its_turn) {
   set("a", Phase::passed);
   set("b", Phase::announced);

@@ -69,6 +69,9 @@ std::string note_of(const Facts& facts, const Participant& member) {
   if (member.is_up() && tries_another && report.note.empty())
     return facts.is_good(report.tried) ? "it is still trying the last good version"
                                        : "it is still busy with another version";
+  // That has halted only the other version, and the group of an untried change gets another turn with this one.
+  if (member.is_silent() && tries_another && report.is_late && report.phase != Phase::passed)
+    return kWentDownInOtherTrial + report.tried + ", so check that this was not the cause";
   if (member.is_up() && report.has == kEmptyVersion && !is_trying(report.phase) && report.note.empty())
     return "it is new, and waits for a turn, because the last good version has an untried change for it (--tag)";
   if (!member.is_up() && report.note.empty()) return why_not_up(member);

@@ -43,6 +43,8 @@ inline constexpr const char* kRestoringRecord = "restoring";
 
 // Without the output of the check, which may change with every run, and would be gossiped each time.
 inline constexpr const char* kStillUnhealthy = "it has gone back, but its service is not healthy";
+// The version follows. Commands repeat this note in their result.
+inline constexpr const char* kWentDownInOtherTrial = "it went down while it tried version ";
 
 // In the failure of a member whose service was already unhealthy when its turn began.
 inline constexpr const char* kUnhealthyAsBefore = ", as before, ";

@@ -2,6 +2,7 @@
 
 #include "services/rollout/fleet_test.h"
 #include "services/rollout/late_ends.h"
+#include "services/rollout/member_rows.h"
 
 namespace hearsay::services::rollout::test {
 
@@ -118,6 +119,17 @@ TEST_F(RolloutUntriedGroups, a_failure_in_an_earlier_run_of_the_newer_version_ho
   report_of("h").tried = "next";
   ASSERT_EQ(judge(facts).present.due, Verdict::Due::halt);
   EXPECT_TRUE(judge(facts).late.may_begin.empty());
+}
+
+TEST_F(RolloutUntriedGroups, a_crash_with_the_last_good_version_is_shown_while_a_newer_one_rolls_out) {
+  add_new_machines("g");
+  facts.present = {"next", "4", Plan{"next", "1,50%", {"a", "b", "c", "d", "e", "f", "g"}}};
+  set("g", Phase::soaking);
+  set("g", Presence::down);
+  report_of("g").tried = "new";
+  report_of("g").is_late = true;
+  const Rollout status = with_member_rows(facts, verdict());
+  EXPECT_TRUE(status.members.back().note.starts_with("it went down while it tried version new"));
 }
 
 TEST_F(RolloutUntriedGroups, a_change_that_is_being_replaced_gets_no_turn) {

@@ -120,9 +120,8 @@ std::optional<Wait> wait_for_hindered_member(const JudgedRun& judged, const std:
                     " has lost its permission, and has not confirmed that it went back without a failure; see its "
                     "services, and the log of its sync, which may also have been killed or still be busy",
                 Cause::member_silent};
-  const bool is_going_back =
-      member.is_barred ? member.has_departed() || member.presence == Presence::unsure
-                       : member.presence == Presence::departed && has_begun(member.phase_in(judged.trial));
+  const bool is_going_back = member.is_barred ? member.has_departed() || member.presence == Presence::unsure
+                                              : member.is_going_back_from(judged.trial);
   if (!is_going_back || member.is_readmitted) return std::nullopt;
   return Wait{name + (member.is_barred ? " may no longer take part" : " has left or shut down") +
               "; the rollout continues once that one has had time to go back"};
@@ -185,6 +184,15 @@ StageMembers sort_stage_members(const JudgedRun& judged) {
   return members;
 }
 
+// The next turn may have waited for that member's confirmation, and then begins with the next step.
+bool has_any_command_just_ended(const Facts& facts) {
+  constexpr Duration kNextStepMax = std::chrono::seconds(2);
+  return std::ranges::any_of(facts.members, [&](const auto& entry) {
+    const Participant& member = entry.second;
+    return member.is_up() && member.report.phase == Phase::soaking && member.phase_age < kNextStepMax;
+  });
+}
+
 Wait wait_for_silent_members(const JudgedRun& judged, const StageMembers& members, bool is_record_due) {
   const bool is_any_away = !members.away.empty();
   const std::string reason = is_any_away ? some_of(members.away, " does not report", " do not report")
@@ -192,7 +200,7 @@ Wait wait_for_silent_members(const JudgedRun& judged, const StageMembers& member
   const bool is_overdue = std::min(members.quiet_for, judged.facts.records_age) >= kSilenceMax && !is_record_due;
   const bool may_have_paused =
       !is_any_away && has_shutdown_in_trial_within(judged, kCalmBeforeLastTry + kSilenceMax);
-  if (!is_overdue || may_have_paused) return {reason};
+  if (!is_overdue || may_have_paused || (!is_any_away && has_any_command_just_ended(judged.facts))) return {reason};
   if (const auto& missed = judged.facts.missed_by_others; !is_any_away && !missed.empty())
     return {reason + ", and members that have restarted are waiting for these: " +
                 base::listed(std::vector<std::string>(std::from_range, missed)) +
@@ -302,6 +310,23 @@ Wait wait_in_stage(const JudgedRun& judged, bool is_record_due) {
     return {some_of(members.stopped, " has", " have") + " no sync running; the others continue in a few seconds"};
   if (members.away.empty() && members.waiting.empty()) return wait_for_further_members(judged);
   return wait_for_silent_members(judged, members, is_record_due);
+}
+
+std::optional<Wait> wait_for_busy_members(const JudgedRun& judged, const std::set<std::string>& unconfirmed_by) {
+  const auto is_not_ready_to_begin = [&](const std::string& name) {
+    const Participant& member = judged.facts.member(name);
+    return !member.is_up() || member.report.is_held_up || is_trying(member.phase_in(judged.trial));
+  };
+  if (unconfirmed_by.empty() || std::ranges::any_of(judged.queue.head(), is_not_ready_to_begin))
+    return std::nullopt;
+  std::vector<std::string> busy(std::from_range, unconfirmed_by);
+  std::erase_if(busy, [&](const std::string& name) {
+    const Report& report = judged.facts.member(name).report;
+    return !report.has.empty() || !report.note.empty();
+  });
+  if (busy.empty()) return std::nullopt;
+  return Wait{"most members must confirm the next turn, but " +
+              some_of(busy, " is still running a command", " are still running commands")};
 }
 
 // Otherwise writing the last good values would end the alert, and leave a broken machine behind.

@@ -20,6 +20,8 @@ Wait wait_for_share(const JudgedRun& judged);
 Wait wait_for_other_run(const JudgedRun& judged);
 // For the members whose turn has come. While a record is due, their silence does not block it.
 Wait wait_in_stage(const JudgedRun& judged, bool is_record_due);
+// A sync that runs a command takes no steps, so it confirms no turn. None: no such member holds up the stage.
+std::optional<Wait> wait_for_busy_members(const JudgedRun& judged, const std::set<std::string>& unconfirmed_by);
 // After the last turn, for a member that cannot take the version. None: the rollout is done.
 std::optional<Wait> wait_at_end(const JudgedRun& judged);
 // What the operator must know about a run that is done. Empty: nothing.
