@@ -1,12 +1,13 @@
 """Rollouts on real agents that leave, shut down, restart and are replaced."""
 import json
 import signal
+import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from support.cluster import wait_until
+from support.cluster import HEARSAY, wait_until
 from support.fleet import FAILS_IF_BAD, has, names_up, rollout, run, seen
 
 
@@ -418,6 +419,22 @@ def test_a_new_machine_is_watched_again_if_its_agent_restarts_during_its_first_c
     wait_until("it reports again", lambda: new.name in names_up(old), 20)
     new.sync.kill()
     wait_until("its end counts", lambda: rollout(old)["state"] == "halted", 60)
+
+
+def test_a_wait_for_a_new_machine_outlasts_a_restart_of_its_agent(fleet):
+    [old] = fleet.in_order(1)
+    new = fleet.add()
+    fleet.sync(new, then=f"{FAILS_IF_BAD}; sleep 100")
+    wait_until("it reports", lambda: (new.home / "seen").exists() and new.name in names_up(old), 60)
+    waiting = subprocess.Popen([HEARSAY, "rollout", "status", "web", "--wait"], env=old.environment(), stdout=subprocess.PIPE, text=True)
+    fleet.processes.append(waiting)
+    assert waiting.stdout.readline() == f"waiting for {new.name}\n"
+    new.end(signal.SIGTERM)
+    assert "stopped reporting while they applied it" in waiting.stdout.readline()
+    new.start()
+    wait_until("it reports again", lambda: new.name in names_up(old), 20)
+    new.sync.kill()
+    assert waiting.wait(60) == 1
 
 
 def test_a_sync_that_is_killed_while_its_agent_restarts_passes_no_turn_on(fleet, tmp_path):

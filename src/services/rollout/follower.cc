@@ -239,6 +239,8 @@ void Follower::on_no_answer(Time now, Silence why, Duration waited, bool is_unhe
     fail_trial(report, step_.fault);
   }
   if (report.phase != Phase::failed && now - silent_since_ < kStepMax) return;
+  if (report.phase != Phase::failed)
+    machine_.log("its agent has given no task for 10s, so nobody watches the version");
   why == Silence::refused ? withdraw_from_trial(report) : interrupt_trial(report);
   if (why == Silence::refused) report.has_turned_unhealthy = is_unhealthy;  // its agent forgets that in a restart
   report.has.clear();

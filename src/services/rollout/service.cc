@@ -37,11 +37,9 @@ Error error_of_other_holder(const std::string& prefix, const std::string& holder
           "stop that, and wait 10 s; if it has died during a task, start it again under the same name"};
 }
 
-// A program goes back 10 s after the last answer, which is before the others give its turn away. So an agent that
-// they cannot watch must not answer.
 Error error_of_unwatched_trial() {
   return {Errc::unreachable, "this agent has not found the other members since its restart",
-          "go back if that lasts for 10 s, because they give this member's turn away"};
+          "if it had left, use `hearsay join`; a version on trial is taken back after 10 s without them"};
 }
 
 // A participant whose agent restarts has no report for a moment, but it keeps its row. A suspect may be one that
@@ -119,7 +117,8 @@ void Rollouts::on_heartbeat(Context& context, CommandId id, const StepRollout& h
     found->second.on_heartbeat(context.now.steady);
     Tracker& tracker = trackers_.at(report_key(heartbeat.prefix));
     tracker.refresh(context);
-    if (found->second.is_unwatched(tracker.facts())) return refuse(context, id, error_of_unwatched_trial());
+    if (found->second.must_refuse(heartbeat, tracker.facts()))
+      return refuse(context, id, error_of_unwatched_trial());
   }
   done<StepRollout>(context, id, RolloutTask{});
 }
@@ -155,8 +154,7 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
   if (is_new || own == tracker->facts().members.end() || !own->second.is_reporting ||
       is_news(own->second.report, report_to_publish(context, session)))
     publish(context, session);
-  if (goes_back_by_itself(step) && session.is_unwatched(tracker->facts()))
-    return refuse(context, id, error_of_unwatched_trial());
+  if (session.must_refuse(step, tracker->facts())) return refuse(context, id, error_of_unwatched_trial());
   done<StepRollout>(context, id, task);
 }
 

@@ -73,6 +73,7 @@ Session::Session(std::string self, const StepRollout& first)
   if (has_crashed && !has_crashed_after_passing_) fail_trial(report_, kCrashed);
   // If only the agent has restarted, the others know whether it had crashed. Here the soak begins again.
   restart_trial(report_);
+  has_counted_gap_ = true;
   if (!first.has_gone_back && report_.phase != Phase::waiting && !report_.is_new) forget_last_task(first);
 }
 
@@ -102,7 +103,7 @@ void Session::notice_gap(const Input& in) {
   const StepRollout& step = in.step;
   const bool was_away = in.now >= std::exchange(goes_back_at_, kNever);
   if (step.has_gone_back.value_or(false)) {
-    count_interruption(report_);
+    if (!has_counted_gap_) count_interruption(report_);
     forget_last_task(step);
     withdraw_from_trial(report_);
   } else if (!step.has_gone_back && was_away) {
@@ -223,6 +224,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   task_deadline_ = later(now, step.task_max);
   task_max_ = step.task_max;
   has_sent_heartbeat_ = false;
+  has_counted_gap_ = has_counted_gap_ && must_refuse(step, facts);
   if (task_.is_trial && !is_busy) goes_back_at_ = later(now, kStepMax);
   task_.next = next_;
   task_.fallback = report_.fallback;
@@ -338,8 +340,9 @@ void Session::watch_health(const Input& in) {
     return fail_trial(report_, "after " + base::duration_text(took) + (is_as_before ? kUnhealthyAsBefore : ", ") +
                                    step.unhealthy);
   }
+  if (is_barred_ || is_unwatched(in.facts)) return;  // a pass would spare it its next turn
   // A check of a service that hangs fails only at its timeout, which may be longer than the whole soak.
-  if (in.now - healthy_since_ - step.health_pending >= step.soak && !is_barred_) move(in, Event::soaked);
+  if (in.now - healthy_since_ - step.health_pending >= step.soak) move(in, Event::soaked);
 }
 
 Duration Session::recovery_time(const StepRollout& step) const {

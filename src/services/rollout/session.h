@@ -39,8 +39,11 @@ class Session {
   // It was barred in its trial, and its sync has yet to go back.
   bool is_going_back() const { return is_going_back_; }
   bool has_failed_while_barred() const { return is_barred_ && report_.phase == Phase::failed; }
-  // Its agent has restarted during its turn, and has not found the fleet since. That may have given the turn away.
-  bool is_unwatched(const Facts& facts) const;
+  // A program goes back 10 s after the last answer, which is before the others give its turn away. So an agent that
+  // they cannot watch must not answer.
+  bool must_refuse(const StepRollout& step, const Facts& facts) const {
+    return (step.is_heartbeat || goes_back_by_itself(step)) && is_unwatched(facts);
+  }
   // Whether others may continue without this member on its mere word that it ends. They may lack its report.
   bool can_vouch_for_end(const Facts& facts) const;
   // See OrderlyEnd::run_before.
@@ -69,6 +72,9 @@ class Session {
   bool has_finished(const std::string& good) const {
     return report_.phase == Phase::passed && report_.passed == good;
   }
+
+  // Its agent has restarted during its turn, and has not found the fleet since. That may have given the turn away.
+  bool is_unwatched(const Facts& facts) const;
 
   void judge_crash(const Input& in);
   void notice_gap(const Input& in);
@@ -142,6 +148,7 @@ class Session {
   std::uint64_t orderly_run_before_ = 0;
   bool has_crashed_after_passing_ = false;  // and it is not yet known whether that counts
   bool has_read_store_ = false;
+  bool has_counted_gap_ = false;  // the restart of its agent, which has answered no step since
   Time crash_judged_by_ = kNever;
   Time healthy_since_ = kNever;
   Time unprepared_since_ = kNever;          // its program, for the version in `next_`

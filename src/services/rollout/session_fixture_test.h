@@ -62,9 +62,14 @@ class RolloutSession : public RolloutFleet {
       step.unhealthy = unhealthy;
       step.health_age = now - std::min(now, checked_at);
       step.health_pending = now - std::min(now, pending_since);
+      if (is_for_release_0_4) step.has_gone_back.reset();
       if (!session) session = std::make_unique<Session>("a", step);
-      const auto has_worked = sync->on_task(now, session->step(now, step, facts, judge(facts)));
-      EXPECT_TRUE(has_worked || !machine.unavailable.empty());
+      const RolloutTask task = session->step(now, step, facts, judge(facts));
+      if (session->must_refuse(step, facts)) {
+        sync->on_no_answer(now);
+      } else {
+        EXPECT_TRUE(sync->on_task(now, task) || !machine.unavailable.empty());
+      }
       own() = session->report();
       confirm("bcde");
     }
@@ -83,6 +88,7 @@ class RolloutSession : public RolloutFleet {
   Time checked_at = kNever;  // never: with each step
   Time pending_since = kNever;
   Time now{};
+  bool is_for_release_0_4 = false;  // the program
 };
 
 }  // namespace hearsay::services::rollout::test

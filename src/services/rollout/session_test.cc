@@ -16,17 +16,52 @@ TEST_F(RolloutSession, a_fix_has_the_soak_time_to_make_a_member_healthy) {
   EXPECT_EQ(run(1), "old");
 }
 
-TEST_F(RolloutSession, goes_back_if_its_restarted_agent_does_not_find_the_fleet) {
-  own().passed = "old";
-  machine.memory = encode(own());
-  reboot();
+class RolloutSessionInSoak : public RolloutSession {
+ protected:
+  RolloutSessionInSoak() {
+    own().passed = "old";
+    machine.memory = encode(own());
+    reboot();
+    EXPECT_EQ(run(5), "new");
+  }
+};
+
+TEST_F(RolloutSessionInSoak, gets_no_more_time_if_its_agent_returns_without_the_fleet) {
+  run_without_agent(8);
+  facts.knows_fleet = false;
+  EXPECT_EQ(run(2), "new");
+  EXPECT_EQ(run(1), "old");
+  facts.knows_fleet = true;
   EXPECT_EQ(run(5), "new");
+}
+
+TEST_F(RolloutSessionInSoak, a_program_that_does_not_go_back_by_itself_gets_that_task) {
+  is_for_release_0_4 = true;
   run_without_agent(1);
   facts.knows_fleet = false;
   EXPECT_EQ(run(4), "new");
   EXPECT_EQ(run(1), "old");
+}
+
+TEST_F(RolloutSessionInSoak, a_restart_and_the_going_back_that_follows_are_one_interruption) {
+  run_without_agent(1);
+  facts.knows_fleet = false;
+  run(2);
+  StepRollout step = sync->next_step();
+  step.has_gone_back = true;
+  session->step(now, step, facts, judge(facts));
+  EXPECT_EQ(session->report().phase, Phase::waiting);
+  EXPECT_EQ(session->report().interruptions, 1U);
+}
+
+TEST_F(RolloutSessionInSoak, does_not_pass_while_its_agent_has_not_found_the_fleet) {
+  run(22);
+  facts.knows_fleet = false;
+  run(9);
+  EXPECT_EQ(own().phase, Phase::soaking);
   facts.knows_fleet = true;
-  EXPECT_EQ(run(5), "new");
+  run(1);
+  EXPECT_EQ(own().phase, Phase::passed);
 }
 
 TEST_F(RolloutSession, a_check_from_before_the_end_of_the_task_neither_passes_nor_fails_it) {
