@@ -437,6 +437,21 @@ def test_a_wait_for_a_new_machine_outlasts_a_restart_of_its_agent(fleet):
     assert waiting.wait(60) == 1
 
 
+def test_a_wait_that_begins_just_after_the_restart_of_an_agent_gives_its_sync_time_to_report(fleet):
+    [old] = fleet.in_order(1)
+    new = fleet.add()
+    fleet.sync(new, then=f"{FAILS_IF_BAD}; sleep 100")
+    wait_until("it reports", lambda: (new.home / "seen").exists() and new.name in names_up(old), 60)
+    new.sync.send_signal(signal.SIGSTOP)
+    try:
+        new.end(signal.SIGTERM)
+        new.start()
+        wait_until("its agent is back", lambda: new.name in rollout(old)["not_taking_part"])
+        assert "the time is over" in run(old, "rollout status web --wait --timeout 1s", 1)
+    finally:
+        new.sync.kill()
+
+
 def test_a_sync_that_is_killed_while_its_agent_restarts_passes_no_turn_on(fleet, tmp_path):
     first, second = begin_long_command(fleet, tmp_path)
     first.end(signal.SIGTERM)

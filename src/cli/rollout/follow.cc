@@ -29,6 +29,8 @@ constexpr std::chrono::seconds kAgentAwayMax{60};
 constexpr std::chrono::seconds kOldFailuresMax{3};
 // For this long, a write that was made just before on another agent may still arrive.
 constexpr std::chrono::seconds kEarlierWritesMax{3};
+// For the first step or heartbeat of a sync whose agent has just restarted.
+constexpr std::chrono::seconds kFirstStepMax{3};
 constexpr int kFollowPauseMs = 250;
 
 // Follows one version of one prefix.
@@ -133,6 +135,17 @@ class FollowedRollout {
     }
     std::erase_if(applying_at_,
                   [this](const auto& entry) { return seen_at_ - entry.second >= services::rollout::kAbsentWait; });
+  }
+
+  // Its agent had ended in its trial, and is up again, so its sync may have been running all the time.
+  bool awaits_returned_member() {
+    bool is_any_awaited = false;
+    for (const std::string& name : last_.ended_in_trial) {
+      if (!std::ranges::contains(last_.not_taking_part, name)) continue;
+      const Clock::time_point returned_at = returned_at_.try_emplace(name, seen_at_).first->second;
+      is_any_awaited = is_any_awaited || seen_at_ - returned_at < kFirstStepMax;
+    }
+    return is_any_awaited;
   }
 
   std::vector<api::RolloutMember> members_with_version() const {
@@ -246,6 +259,7 @@ class FollowedRollout {
     if (const std::vector<std::string> missed(std::from_range, applying_at_ | std::views::keys); !missed.empty())
       return tell("waiting a few seconds for these, which stopped reporting while they applied it: " +
                   base::listed(missed));
+    if (awaits_returned_member()) return;
     // A new member that is not healthy yet may still halt it.
     for (const api::RolloutMember& member : last_.members) {
       if (is_in_state(member, Rollout::MemberState::soaking) && !member.note.empty())
@@ -301,6 +315,7 @@ class FollowedRollout {
   std::set<std::string> told_notes_;                      // of these members
   std::map<std::string, api::RolloutMember> passed_;      // their rows, which go when their machines end
   std::map<std::string, Clock::time_point> applying_at_;  // the last good version
+  std::map<std::string, Clock::time_point> returned_at_;  // see awaits_returned_member()
   bool has_ended_ = false;
   bool has_seen_stages_ = false;
   bool has_looked_for_halted_changes_ = false;
