@@ -382,6 +382,15 @@ def test_a_long_command_is_ended_and_undone_if_the_agent_stays_away(fleet, tmp_p
     assert has(first) == "slow"
 
 
+def test_a_member_whose_command_ends_without_its_agent_has_gone_back_before_the_next_one_begins(fleet, tmp_path):
+    first, second = begin_long_command(fleet, tmp_path)
+    first.end(signal.SIGTERM)
+    time.sleep(8)  # so the command ends by itself, just before the sync would end it
+    (tmp_path / "held").unlink()
+    wait_until("the next one has its turn", lambda: "slow" in seen(second), 60)
+    assert has(first) == "2"
+
+
 def test_a_long_command_is_ended_and_undone_if_the_agent_leaves_and_starts_alone(fleet, tmp_path):
     first, second = begin_long_command(fleet, tmp_path)
     run(first, "leave")

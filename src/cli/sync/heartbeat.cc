@@ -10,8 +10,9 @@ constexpr std::chrono::seconds kHeartbeatPatience{2};
 
 }  // namespace
 
-SyncHeartbeat::SyncHeartbeat(const ApiClient& client, const StepRollout& step, DirSync& sync, Work work)
-    : sync_(sync) {
+SyncHeartbeat::SyncHeartbeat(const ApiClient& client, AgentContact& contact, const StepRollout& step, DirSync& sync,
+                             Work work)
+    : contact_(contact), sync_(sync) {
   api::RolloutStep heartbeat{.prefix = step.prefix,
                              .stages = step.stages,
                              .holder = step.holder,
@@ -22,10 +23,7 @@ SyncHeartbeat::SyncHeartbeat(const ApiClient& client, const StepRollout& step, D
   if (work == Work::trial) sync.end_commands_if([this] { return notice_lost_agent(); });
   thread_ = std::thread([this, client, heartbeat, ended = end_.get_future()] {
     do {
-      const auto answer = client.call(api::kStepRollout, heartbeat, kHeartbeatPatience);
-      // Other refusals are answers, too. An agent of release 0.4 gives only those.
-      if (answer || (answer.error().code != Errc::unreachable && answer.error().code != Errc::timed_out))
-        answered_at_ = Clock::now();
+      contact_.note(client.call(api::kStepRollout, heartbeat, kHeartbeatPatience));
     } while (ended.wait_for(kHeartbeatPause) == std::future_status::timeout);
   });
 }
@@ -37,7 +35,7 @@ SyncHeartbeat::~SyncHeartbeat() {
 }
 
 bool SyncHeartbeat::notice_lost_agent() {
-  if (!has_lost_agent_ && Clock::now() - answered_at_.load() >= services::rollout::kStepMax) {
+  if (!has_lost_agent_ && contact_.unanswered_for() >= services::rollout::kStepMax) {
     has_lost_agent_ = true;
     sync_.print_message(
         "its agent has been away or cut off for 10s, so nobody watches this version; the command is ended");

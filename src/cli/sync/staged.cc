@@ -30,9 +30,10 @@ Result<Files> values_of_version(const ApiClient& client, const StagedSource& sou
 
 class SyncedMachine final : public services::rollout::Machine {
  public:
-  SyncedMachine(const ApiClient& client, const StagedSource& source, DirSync& sync,
+  SyncedMachine(const ApiClient& client, AgentContact& contact, const StagedSource& source, DirSync& sync,
                 const console::Interrupts& interrupts, StepRollout first, bool has_good_version)
       : client_(client),
+        contact_(contact),
         source_(source),
         sync_(sync),
         interrupts_(interrupts),
@@ -82,7 +83,7 @@ class SyncedMachine final : public services::rollout::Machine {
   std::optional<RolloutFiles> files() const override { return files_; }
 
   Result<Applied> apply(const std::string& version, bool is_trial) override {
-    const SyncHeartbeat heartbeat(client_, step_, sync_, is_trial ? Work::trial : Work::lasting);
+    const SyncHeartbeat heartbeat(client_, contact_, step_, sync_, is_trial ? Work::trial : Work::lasting);
     const auto values = values_of_version(client_, source_, version);
     if (!values) return Failure(values.error());
     const auto files = source_.prepare(*values);
@@ -104,7 +105,7 @@ class SyncedMachine final : public services::rollout::Machine {
   }
   void maybe_retry() override {
     if (const auto due = sync_.again(); !due || *due > std::chrono::steady_clock::now()) return;
-    const SyncHeartbeat heartbeat(client_, step_, sync_);
+    const SyncHeartbeat heartbeat(client_, contact_, step_, sync_);
     sync_.try_again();
   }
   std::string error() const override { return sync_.error(); }
@@ -112,13 +113,13 @@ class SyncedMachine final : public services::rollout::Machine {
   bool has_fallback() const override { return sync_.dir().has_fallback(); }
   void keep_as_fallback() override { sync_.dir().keep_as_fallback(); }
   void go_back() override {
-    const SyncHeartbeat heartbeat(client_, step_, sync_);
+    const SyncHeartbeat heartbeat(client_, contact_, step_, sync_);
     sync_.go_back();
   }
 
   // Renders the templates again. False: it has lost its agent during a trial.
   bool refresh(bool is_on_trial) {
-    const SyncHeartbeat heartbeat(client_, step_, sync_, is_on_trial ? Work::trial : Work::lasting);
+    const SyncHeartbeat heartbeat(client_, contact_, step_, sync_, is_on_trial ? Work::trial : Work::lasting);
     sync_.refresh();
     return !heartbeat.has_lost_agent();
   }
@@ -134,6 +135,7 @@ class SyncedMachine final : public services::rollout::Machine {
   }
 
   const ApiClient& client_;
+  AgentContact& contact_;
   const StagedSource& source_;
   DirSync& sync_;
   const console::Interrupts& interrupts_;
@@ -256,8 +258,9 @@ int take_part(const SyncOptions& options, StepRollout first, const StagedSource&
   const bool has_run_before = !memory.stages.empty() && !memory.awaits_sync;
   if (!has_run_before || memory.is_unproven) sync.distrust_present();
 
+  AgentContact contact;
   // It may continue a turn that an earlier process has prepared.
-  SyncedMachine machine(*client, source, sync, interrupts, first,
+  SyncedMachine machine(*client, contact, source, sync, interrupts, first,
                         memory.fallback == services::rollout::kEmptyVersion);
   Follower follower(machine, first);
   net::SystemClock clock;
@@ -266,13 +269,12 @@ int take_part(const SyncOptions& options, StepRollout first, const StagedSource&
   for (std::string told;;) {
     if (agent::inherits_orphans()) agent::reap_orphans();
     StepRollout step = follower.next_step();
-    const Time asked_at = clock.now().steady;
     const auto task = ask_for_task(*client, step, options, sync.supervisor(), !has_run_before && !has_begun);
+    contact.note(task);
     if (!task) {
       using Silence = Follower::Silence;
-      const Time now = clock.now().steady;
-      follower.on_no_answer(now, task.error().code == Errc::refused ? Silence::refused : Silence::agent_away,
-                            now - asked_at, !step.unhealthy.empty());
+      const Silence why = task.error().code == Errc::refused ? Silence::refused : Silence::agent_away;
+      follower.on_no_answer(clock.now().steady, why, contact.unanswered_for(), !step.unhealthy.empty());
       const bool is_passing = task.error().code == Errc::unreachable || task.error().code == Errc::timed_out;
       if (!is_passing && !has_begun) return report(terminal, source.command, task.error());
     }

@@ -17,10 +17,16 @@ bool is_first_turn(const RolloutTask& task) {
 
 // The commands of a first version may be repeated, but it does not replace earlier files before it has passed.
 bool may_be_taken_back(const RolloutTask& task) {
-  return task.is_trial || is_first_turn(task) || (task.fallback == kLocalVersion && task.version != kLocalVersion);
+  return needs_agent(task) || (task.fallback == kLocalVersion && task.version != kLocalVersion);
 }
 
 }  // namespace
+
+bool is_sign_of_absence(const Error& error) {
+  return error.code == Errc::unreachable || error.code == Errc::timed_out || error.code == Errc::wrong_state;
+}
+
+bool needs_agent(const RolloutTask& task) { return task.is_trial || is_first_turn(task); }
 
 BootCourse boot_course(const std::string& memory, const std::string& prefix, const std::string& good) {
   const Report report = decode<Report>(memory);
@@ -169,7 +175,7 @@ Result<bool> Follower::perform(Time now, const RolloutTask& task) {
   retry_at_ = later(now, kBootRetryPause);
   own_copy_task_.clear();
   const bool is_restored = std::exchange(restored_, {}) == task.version && !task.is_trial;
-  const auto applied = machine_.apply(task.version, task.is_trial || is_first_turn(task));
+  const auto applied = machine_.apply(task.version, needs_agent(task));
   // Templates are rendered again, which needs room and the cluster's services. Going back must need neither.
   if (is_restored && (!applied || (*applied == Machine::Applied::unchanged && !machine_.error().empty()))) {
     own_copy_task_ = task.id;

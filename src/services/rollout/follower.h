@@ -64,6 +64,13 @@ std::string memory_after_going_back(const std::string& memory);
 // The memory of a machine after a boot script has fetched the last good version.
 std::string memory_after_fetch(const std::string& memory, const std::string& prefix, const std::string& version);
 
+// Whether a step or a heartbeat with this error leaves a trial unwatched. An agent that is leaving refuses them for
+// some seconds, while the others are already counting. A barred member keeps its turn until it has gone back, and
+// an agent of release 0.4 takes every heartbeat for a mistake.
+bool is_sign_of_absence(const Error& error);
+// Whether the commands of this task must be ended if its agent stays away.
+bool needs_agent(const RolloutTask& task);
+
 class Follower {
  public:
   // `first` has the settings, and the saved memory.
@@ -74,7 +81,7 @@ class Follower {
   // True: it has done the task, so the next step should follow at once. Errors: those of Machine::apply.
   Result<bool> on_task(Time now, const RolloutTask& task);
   enum class Silence : std::uint8_t { agent_away, refused };
-  // `waited`: for how long this step has waited in vain, as it does if the agent hangs.
+  // `waited`: since the last answer to a step or a heartbeat. The agent may hang, or have ended during a command.
   // `is_unhealthy`: as that step has said.
   void on_no_answer(Time now, Silence why = Silence::agent_away, Duration waited = {}, bool is_unhealthy = false);
   // The machine has noticed by itself that the agent has been away for kStepMax.
