@@ -42,6 +42,11 @@ Error error_of_unwatched_trial() {
           "if it had left, use `hearsay join`; a version on trial is taken back after 10 s without them"};
 }
 
+Error error_of_ending_in_trial() {
+  return {Errc::unreachable, "this agent is leaving or shutting down",
+          "a version on trial is taken back unless it is in the cluster again within 10 s"};
+}
+
 // A participant whose agent restarts has no report for a moment, but it keeps its row. A suspect may be one that
 // has shut down before this node started.
 std::vector<std::string> members_not_taking_part(const component::Context& context, const Facts& facts,
@@ -110,15 +115,21 @@ void Rollouts::maybe_continue_trial(Context& context, const StepRollout& heartbe
   publish(context, session);
 }
 
+std::optional<Error> Rollouts::error_of_unwatched_step(const StepRollout& step) const {
+  const Session& session = sessions_.at(step.prefix);
+  const Facts& facts = trackers_.at(report_key(step.prefix)).facts();
+  if (life_ != Life::running && session.must_refuse_while_ending(step, facts)) return error_of_ending_in_trial();
+  if (session.must_refuse(step, facts)) return error_of_unwatched_trial();
+  return std::nullopt;
+}
+
 // Its answer has no task, so only a refusal can make the program go back.
 void Rollouts::on_heartbeat(Context& context, CommandId id, const StepRollout& heartbeat) {
   if (!sessions_.contains(heartbeat.prefix)) maybe_continue_trial(context, heartbeat);
   if (const auto found = sessions_.find(heartbeat.prefix); found != sessions_.end()) {
     found->second.on_heartbeat(context.now.steady);
-    Tracker& tracker = trackers_.at(report_key(heartbeat.prefix));
-    tracker.refresh(context);
-    if (found->second.must_refuse(heartbeat, tracker.facts()))
-      return refuse(context, id, error_of_unwatched_trial());
+    trackers_.at(report_key(heartbeat.prefix)).refresh(context);
+    if (auto error = error_of_unwatched_step(heartbeat)) return refuse(context, id, *std::move(error));
   }
   done<StepRollout>(context, id, RolloutTask{});
 }
@@ -154,7 +165,7 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
   if (is_new || own == tracker->facts().members.end() || !own->second.is_reporting ||
       is_news(own->second.report, report_to_publish(context, session)))
     publish(context, session);
-  if (session.must_refuse(step, tracker->facts())) return refuse(context, id, error_of_unwatched_trial());
+  if (auto error = error_of_unwatched_step(step)) return refuse(context, id, *std::move(error));
   done<StepRollout>(context, id, task);
 }
 

@@ -52,6 +52,7 @@ class Rollouts final : public Service {
   bool is_permanent_bystander(const Context& context, MemberId id) const;
   std::vector<RolloutParticipant> missed_members(const Context& context) const;
   void ask_for_departures(Context& context);
+  std::optional<Error> error_of_unwatched_step(const StepRollout& step) const;
   void on_heartbeat(Context& context, CommandId id, const StepRollout& heartbeat);
   void maybe_continue_trial(Context& context, const StepRollout& heartbeat);
   void end_deserted_trackers(const Context& context);

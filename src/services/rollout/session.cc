@@ -152,10 +152,10 @@ void Session::on_silence(const std::string& good) {
   deadline_ = kNever;
 }
 
-bool Session::is_unwatched(const Facts& facts) const {
+bool Session::holds_turn(const Facts& facts) const {
   const bool is_over = report_.passed == report_.tried && facts.is_good(report_.tried);
   const bool has_turn = is_trying(report_.phase) && !report_.is_new && !is_over;
-  return has_turn && !has_crashed_after_passing_ && !facts.knows_fleet && !facts.shown().orders.is_at_once;
+  return has_turn && !has_crashed_after_passing_ && !facts.shown().orders.is_at_once;
 }
 
 bool Session::can_vouch_for_end(const Facts& facts) const {

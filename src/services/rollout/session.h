@@ -42,7 +42,11 @@ class Session {
   // A program goes back 10 s after the last answer, which is before the others give its turn away. So an agent that
   // they cannot watch must not answer.
   bool must_refuse(const StepRollout& step, const Facts& facts) const {
-    return (step.is_heartbeat || goes_back_by_itself(step)) && is_unwatched(facts);
+    return must_refuse_while_ending(step, facts) && !facts.knows_fleet;
+  }
+  // The others count from the beginning of a leave or a shutdown, however long that takes.
+  bool must_refuse_while_ending(const StepRollout& step, const Facts& facts) const {
+    return (step.is_heartbeat || goes_back_by_itself(step)) && holds_turn(facts);
   }
   // Whether others may continue without this member on its mere word that it ends. They may lack its report.
   bool can_vouch_for_end(const Facts& facts) const;
@@ -73,8 +77,10 @@ class Session {
     return report_.phase == Phase::passed && report_.passed == good;
   }
 
+  // It may run a version that other members are waiting for.
+  bool holds_turn(const Facts& facts) const;
   // Its agent has restarted during its turn, and has not found the fleet since. That may have given the turn away.
-  bool is_unwatched(const Facts& facts) const;
+  bool is_unwatched(const Facts& facts) const { return holds_turn(facts) && !facts.knows_fleet; }
 
   void judge_crash(const Input& in);
   void notice_gap(const Input& in);
