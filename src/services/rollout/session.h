@@ -116,6 +116,8 @@ class Session {
   bool needs_no_turn(const Input& in) const;
   bool awaits_own_groups(const Input& in) const;
   void wait_without_files();
+  bool has_only_failed_files(const Input& in) const;
+  void wait_with_failed_files();
   void follow_boot_script(const Input& in);
   bool is_taking_first_files() const;
   bool has_missed_first_files(const Input& in) const;

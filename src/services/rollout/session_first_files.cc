@@ -17,6 +17,7 @@ void Session::maybe_take_first_files(const Input& in) {
     move(in, Event::withdrawal);
     return in.facts.untried_groups.empty() ? take_first_files(in) : wait_without_files();
   }
+  if (has_only_failed_files(in) && !in.facts.untried_groups.empty()) return wait_with_failed_files();
   // A boot script has fetched them, or it has taken another version for the first one.
   if (report_.fallback.empty() && !has_no_files()) return take_first_files(in);
   const bool is_idle = report_.phase == Phase::waiting || report_.phase == Phase::announced;
@@ -49,6 +50,18 @@ bool Session::awaits_own_groups(const Input& in) const {
 // From now on it is a late member.
 void Session::wait_without_files() {
   report_.has = report_.fallback = kEmptyVersion;
+  report_.is_unproven = true;
+}
+
+// It has tried versions while there was no good one, and none of them has worked here.
+bool Session::has_only_failed_files(const Input& in) const {
+  return report_.fallback.empty() && !report_.tried.empty() && !in.facts.is_good(report_.tried);
+}
+
+// From now on it is a late member, like one that had files of its own.
+void Session::wait_with_failed_files() {
+  report_.fallback = kLocalVersion;
+  if (!is_trying(report_.phase)) report_.has = kLocalVersion;
   report_.is_unproven = true;
 }
 

@@ -162,4 +162,21 @@ TEST_F(FirstVersion, needs_a_turn_on_a_machine_with_files_once_another_has_passe
   EXPECT_EQ(own().turns, 1u);
 }
 
+TEST_F(FirstVersion, does_not_spare_a_machine_on_which_it_has_failed_its_turn_for_an_untried_change) {
+  start_with("");
+  machine.failure = "nginx does not start";
+  run(50);
+  ASSERT_EQ(own().phase, Phase::failed);
+  machine.failure.clear();
+  facts.present = {"newer", "4"};
+  finish("");
+  facts.untried_groups = {"tls"};
+  machine.readiness.groups = {"tls"};
+  facts.knows_fleet = false;
+  EXPECT_EQ(run(5), "new");
+  facts.knows_fleet = true;
+  EXPECT_EQ(run(5), "newer");
+  EXPECT_EQ(own().turns, 1u);
+}
+
 }  // namespace hearsay::services::rollout::test
