@@ -306,7 +306,8 @@ class Judge {
   // Two different views of a stage cannot both have a majority. If exactly half of the members are up, all must
   // agree, and the writer must be on their side.
   bool is_stage_confirmed() const {
-    return is_confirmed_by(queue_.counted) && is_confirmed_by(queue_.steady) && !awaits_returning_member();
+    return is_confirmed_by(queue_.counted) && is_confirmed_by(queue_.steady) && is_confirmed_by(queue_.original) &&
+           !awaits_returning_member();
   }
 
   // If nobody was there all along, a member that has just returned may be the only one that knows of others.

@@ -207,4 +207,26 @@ TEST_F(RolloutWithReplacements, the_witness_confirms_only_one_of_two_members_tha
   EXPECT_TRUE(verdict().unheard.empty());
 }
 
+TEST_F(RolloutFleet, new_machines_do_not_outvote_members_that_were_cut_off_after_the_write) {
+  facts.present.plan->added = {"d", "e", "f"};
+  set("bc", Presence::down);
+  EXPECT_EQ(allowed(), "");
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::too_few_members);
+  facts.present.plan->order = {"a", "d", "e", "f"};
+  facts.present.plan->absent = {"b", "c"};
+  EXPECT_EQ(allowed(), "a") << "they have been down since before the write, so they cannot have the version";
+}
+
+TEST_F(RolloutFleet, new_machines_do_not_outvote_a_member_that_confirms_another_first_stage) {
+  facts.present.plan->added = {"d", "e", "f"};
+  facts.present.plan->order = {"a", "b", "d", "e", "f"};
+  facts.present.plan->absent = {"c"};
+  set("c", Presence::down);
+  set("a", Phase::announced);
+  confirm("adef");
+  EXPECT_FALSE(verdict().is_confirmed);
+  confirm("b");
+  EXPECT_TRUE(verdict().is_confirmed);
+}
+
 }  // namespace hearsay::services::rollout::test

@@ -269,9 +269,9 @@ Wait wait_for_share(const JudgedRun& judged) {
   const std::size_t needed = std::max((names.size() + 1) / 2, count_up(names, judged.facts) + 1);
   const char* which = !has_counted_share ? " members"
                       : judged.is_late   ? " members that were there during the stages"
-                                         : " members that have not restarted since it began";
+                                         : " members that have been running since it began";
   const char* advice = has_counted_share && !judged.is_late
-                           ? "; they may have continued while the others were away, so use `hearsay rollout skip` "
+                           ? "; they may have continued without the others, so use `hearsay rollout skip` "
                              "only for those that are gone"
                            : "";
   return {"it needs " + std::to_string(needed) + " of " + std::to_string(names.size()) + which +
