@@ -66,6 +66,7 @@ struct Participant {
   bool has_left = false;           // it has left the cluster, or is forgotten
   bool is_leaving = false;         // it has begun to
   bool has_said_farewell = false;  // it has left or shut down in order, and is not back
+  bool has_hidden_crash = false;   // it went down in its trial, and only its next run has ended in order
   bool is_replaced = false;        // it is down or suspect, and a new member has come since
   bool is_barred = false;          // its role does not allow it to take part
   bool lacks_result = false;      // it has said farewell during its trial, but nothing says how the trial has ended

@@ -233,6 +233,7 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   const bool has_gone = told_end && seen.end.on_told(context, id, member, *told_end);
   seen.end.on_sighting(context, id, member, is_there && !has_gone);
   member.has_said_farewell = seen.end.has_said_farewell();
+  member.has_hidden_crash = seen.end.has_hidden_crash();
   const Time absent_since = std::min(seen.absent_since, now);
   Presence presence = presence_of(members, sighting, member, seen, now - absent_since);
   if (presence == Presence::down && has_reported_behind_cut(context, id, seen.changed_at))

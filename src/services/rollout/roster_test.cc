@@ -316,6 +316,8 @@ TEST_F(RolloutRosterInTrial, a_shutdown_right_after_the_reboot_does_not_hide_a_c
   hear(table::ExcuseClaim{"n2", Incarnation{17}}, Evidence::Source::restarts);
   tell("n2", {.run = 7, .is_announced = true});
   EXPECT_TRUE(halts());
+  facts.present.plan->gone = {"n2"};
+  EXPECT_TRUE(halts()) << "the author of that plan has seen only the shutdown";
 }
 
 TEST_F(RolloutRosterInTrial, nor_does_it_if_the_member_was_found_failed_or_forced_to_leave) {

@@ -37,8 +37,9 @@ struct WatchedRun {
   }
   bool is_silent_without_excuse(const std::string& name, const Participant& member) const {
     if (!member.is_silent() || is_skipped(name)) return false;
-    // This node may have missed a farewell that the plan's author has heard.
-    return is_late || !run.plan || !run.plan->gone.contains(name);
+    // This node may have missed a farewell that the plan's author has heard. But the author may also have missed
+    // the crash before it.
+    return is_late || member.has_hidden_crash || !run.plan || !run.plan->gone.contains(name);
   }
   bool is_halt_due_for(const std::string& name, const Participant& member) const {
     return !run.halt &&
