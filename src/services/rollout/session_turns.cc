@@ -6,6 +6,7 @@
 #include "services/rollout/groups.h"
 #include "services/rollout/queue.h"
 #include "services/rollout/session.h"
+#include "services/rollout/watched_run.h"
 
 namespace hearsay::services::rollout {
 
@@ -100,9 +101,9 @@ void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
     report_.stage = report_.interruptions = 0;
     report_.has_turned_unhealthy = false;
   }
-  const bool is_late = &run == &in.facts.good;
-  const bool is_skipped = (is_late ? run.orders.left_out : run.orders.skipped).contains(self_);
-  if (verdict.course == Verdict::Course::go_back || is_skipped) return move(in, Event::withdrawal);
+  const WatchedRun watched{in.facts, run};
+  const bool is_late = watched.is_late;
+  if (verdict.course == Verdict::Course::go_back || watched.is_skipped(self_)) return move(in, Event::withdrawal);
   if (verdict.course == Verdict::Course::take_now || (has_own_files && admits_first_syncs(in.facts)))
     return begin_without_turn(in, run);
   if (is_late && !is_behind(report_, in.facts)) {
