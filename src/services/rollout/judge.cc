@@ -204,8 +204,9 @@ class Judge {
              ((member.presence == Presence::unsure || is_in_other_run) && judged_.is_watched(member));
     });
     const bool may_be_halted = (is_late_ ? facts_.awaits_late_records : facts_.awaits_records) && queue_.begun == 0;
-    if (run_.orders.is_at_once || (has_share && !is_in_doubt && !may_be_halted && !awaits_calm(judged_)))
-      verdict_.may_begin = with_turn;
+    const std::string outsider = outsider_going_back();
+    const bool must_wait = is_in_doubt || may_be_halted || awaits_calm(judged_) || !outsider.empty();
+    if (run_.orders.is_at_once || (has_share && !must_wait)) verdict_.may_begin = with_turn;
     // A member beyond the stage may already have its confirmations, and the others may not see it.
     const bool fits_into_stage = queue_.begun <= queue_.open();
     // A new machine may get its turn before the record of the last end, so the others withhold their confirmation.
@@ -222,9 +223,24 @@ class Judge {
     verdict_.lacks_share = !has_share && queue_.missed_bystanders.empty();
     verdict_.has_nobody_to_try = queue_.counted.empty();
     if (!has_share) return show(wait_for_share(judged_));
+    if (!outsider.empty() && verdict_.may_begin.empty()) return show(wait_for_going_back(outsider));
     if (awaits_other_run && queue_.begun == queue_.passed) return show(wait_for_other_run(judged_));
     if (auto wait = wait_for_busy_members(judged_, verdict_.unconfirmed_by)) return show(*std::move(wait));
     show(wait_in_stage(judged_, verdict_.due != Due::nothing));
+  }
+
+  // It may have ended in a turn that another edition of the plan gave it, so no place in the queue keeps that turn.
+  // Empty: there is none, or no later stage needs protection.
+  std::string outsider_going_back() const {
+    if (is_late_ || (queue_.passed > 0 && queue_.is_in_last_stage())) return "";
+    for (const auto& [name, member] : facts_.members) {
+      // Without a report, the end of one that the plan has as absent shows that it has been running elsewhere.
+      const bool has_just_ended_unseen = !member.is_known() && member.end && member.end->ago < kAbsentWait;
+      const bool may_have_begun = has_just_ended_unseen && run_.plan.value().absent.contains(name);
+      if (!may_have_begun && !member.is_going_back_from(trial_)) continue;
+      if (!judged_.is_skipped(name) && !std::ranges::contains(queue_.order, name)) return name;
+    }
+    return "";
   }
 
   // The queue returns to the first stage when all that have passed are gone, even while a later one is being tried.

@@ -253,4 +253,26 @@ TEST_F(RolloutWithShutdowns, a_result_names_members_that_ended_in_their_trial_ev
   EXPECT_TRUE(with_member_rows(facts, verdict()).ended_in_trial.empty()) << "it has its own row again";
 }
 
+TEST_F(RolloutWithShutdowns, a_member_without_a_report_keeps_its_place_until_it_has_had_time_to_go_back) {
+  Participant& first = facts.members.at("a");
+  first = {.presence = Presence::departed, .end = OrderlyEnd{.ago = 4s}};
+  EXPECT_EQ(revise_plan(facts).order.front(), "a");
+  first.end.value().ago = kAbsentWait;
+  EXPECT_EQ(revise_plan(facts).order.front(), "b");
+}
+
+TEST_F(RolloutWithShutdowns, the_first_stage_waits_for_a_member_that_goes_back_from_a_turn_of_another_plan) {
+  facts.present.plan->order.pop_back();
+  facts.present.plan->absent = {"f"};
+  set("f", Phase::soaking);
+  set("f", Presence::departed);
+  EXPECT_EQ(allowed(), "");
+  EXPECT_TRUE(verdict().rollout.reason.starts_with("f has left or shut down")) << verdict().rollout.reason;
+  Participant& last = facts.members.at("f");
+  last = {.presence = Presence::unsure, .end = OrderlyEnd{.ago = 4s}};
+  EXPECT_EQ(allowed(), "") << "this node has no report of it";
+  last.end.value().ago = kAbsentWait;
+  EXPECT_EQ(allowed(), "a");
+}
+
 }  // namespace hearsay::services::rollout::test

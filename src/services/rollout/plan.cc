@@ -196,7 +196,9 @@ class Revision {
       // One that is only barred keeps running the version for a while, even if it has passed. If its turn had come,
       // its word that it has begun may still be on the way.
       const bool is_just_barred = member.is_barred && place < queue_.open() && member.absent_for < kAbsentWait;
-      if (member.is_going_back_from(trial_) || is_just_barred) return false;
+      const bool may_have_begun_unseen =
+          !member.is_known() && member.absent_for < kAbsentWait && !has_departed_unseen(name);
+      if (member.is_going_back_from(trial_) || is_just_barred || may_have_begun_unseen) return false;
       const bool is_unfinished = has_begun(phase) && phase != Phase::passed;
       // An announcement harms no machine, and a member that is only barred keeps running.
       const bool was_trying = is_unfinished && (is_trying(phase) || (member.end && member.end->was_trying));

@@ -18,6 +18,7 @@ using Cause = Rollout::Cause;
 // After this time, a member that holds up its stage without a reason blocks the rollout.
 constexpr Duration kSilenceMax = std::chrono::seconds(20);
 constexpr const char* kNoMemberIsUp = "no member that takes part is up";
+constexpr const char* kAwaitsGoingBack = "; the rollout continues once that one has had time to go back";
 
 // "n1", "n1 and n2", or "n1 and 7 others", with the verb that fits.
 std::string some_of(const std::vector<std::string>& names, const char* singular, const char* plural) {
@@ -123,8 +124,7 @@ std::optional<Wait> wait_for_hindered_member(const JudgedRun& judged, const std:
   const bool is_going_back = member.is_barred ? member.has_departed() || member.presence == Presence::unsure
                                               : member.is_going_back_from(judged.trial);
   if (!is_going_back || member.is_readmitted) return std::nullopt;
-  return Wait{name + (member.is_barred ? " may no longer take part" : " has left or shut down") +
-              "; the rollout continues once that one has had time to go back"};
+  return member.is_barred ? Wait{name + " may no longer take part" + kAwaitsGoingBack} : wait_for_going_back(name);
 }
 
 // It is up, has a turn, and says why it has not begun.
@@ -234,6 +234,8 @@ bool may_be_outside_cluster(const Facts& facts) {
 }
 
 }  // namespace
+
+Wait wait_for_going_back(const std::string& name) { return {name + " has left or shut down" + kAwaitsGoingBack}; }
 
 Wait wait_for_fleet(const Facts& facts) {
   if (facts.may_have_outdated_plan) return wait_with_outdated_plan(facts);

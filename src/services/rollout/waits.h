@@ -12,6 +12,8 @@ struct Wait {
 
 // This node does not know the fleet.
 Wait wait_for_fleet(const Facts& facts);
+// This member has ended in its turn.
+Wait wait_for_going_back(const std::string& name);
 // The version has no plan yet.
 Wait wait_for_plan(const JudgedRun& judged);
 // The queue lacks its share.
