@@ -52,6 +52,8 @@ const std::vector<Key>& keys() {
       plan_row("cluster.grouped_versions", &ClusterPlan::grouped_versions, read_flag),
       plan_row("cluster.vacant_groups", &ClusterPlan::vacant_groups, read_flag),
       plan_row("cluster.slow_services", &ClusterPlan::slow_services, read_flag),
+      plan_row("cluster.slow_commands", &ClusterPlan::slow_commands, read_flag),
+      plan_row("cluster.agents_end_alone", &ClusterPlan::agents_end_alone, read_flag),
       plan_row("cluster.boot_scripts", &ClusterPlan::boot_scripts, read_flag),
       plan_row("cluster.one_deployer", &ClusterPlan::one_deployer, read_flag),
       plan_row("cluster.rollout_soak", &ClusterPlan::rollout_soak, read_duration),

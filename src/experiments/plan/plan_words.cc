@@ -44,6 +44,8 @@ std::string plan_words(const sim::ClusterPlan& plan) {
   if (plan.grouped_versions) words += " --set cluster.grouped_versions=true";
   if (plan.vacant_groups) words += " --set cluster.vacant_groups=true";
   if (plan.slow_services) words += " --set cluster.slow_services=true";
+  if (plan.slow_commands) words += " --set cluster.slow_commands=true";
+  if (plan.agents_end_alone) words += " --set cluster.agents_end_alone=true";
   if (plan.boot_scripts) words += " --set cluster.boot_scripts=true";
   if (plan.one_deployer) words += " --set cluster.one_deployer=true";
   if (plan.rollout_soak != usual_plan.rollout_soak)

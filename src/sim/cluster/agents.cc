@@ -91,6 +91,10 @@ void Agents::stop(Place place, std::function<void()> end) {
   hand_over(place, /*is_leaving=*/false, one_done);
 }
 
+void Agents::on_power_off(Place place) {
+  for (const auto& feature : features_) feature->on_power_off(place);
+}
+
 void Agents::on_end(Place place, bool in_order) {
   Agent& agent = agents_[place];
   if (in_order) save_state(place);

@@ -77,6 +77,7 @@ class Agents final : public SimulatedCluster::Driver {
   void hand_over(Place place, bool is_leaving, std::function<void()> done);
   // Hands over its events and writes, and saves. Then `end` is to end the process.
   void stop(Place place, std::function<void()> end);
+  void on_power_off(Place place);
   void on_end(Place place, bool in_order);
   void back_up(Place place) { agents_[place].backup = agents_[place].disk.directory; }
   // REQUIRES: its process does not run.

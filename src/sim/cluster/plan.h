@@ -53,6 +53,8 @@ struct ClusterPlan {
   bool grouped_versions = false;  // the others also change a file that only some nodes get
   bool vacant_groups = false;     // ... and those are only nodes that join later
   bool slow_services = false;     // after a machine's start, its service may be unhealthy for longer than a soak
+  bool slow_commands = false;     // a sync may be busy with a version for longer than others wait for a silent one
+  bool agents_end_alone = false;  // most agents stop, leave or crash while their machines and syncs keep running
   bool boot_scripts = false;      // machines with files run `--once --last-good` before their sync
   bool one_deployer = false;      // with limited roles: only the first node may write versions and their records
   Duration rollout_soak = std::chrono::seconds(3);

@@ -362,6 +362,7 @@ void FaultInjector::plan_crash(Duration at, Place place, const End& end) {
 
 void FaultInjector::crash(Place place, const End& end) {
   Actor& actor = actors_[place];
+  if (agents_ && end.power) agents_->on_power_off(place);
   if (!cluster_.is_up(place)) {
     if (end.power) cluster_.power_off(place);
     return;

@@ -38,6 +38,8 @@ class Feature {
   virtual void on_stopping(Place) {}
   // Its process ends; its node can still be read. Its writes and its calls of Agents::later end with it.
   virtual void on_ended(Place, bool /*in_order*/) {}
+  // Its machine loses its power. If its process was running, on_ended() follows.
+  virtual void on_power_off(Place) {}
   // While it was down, its data directory was wiped, or replaced by a backup.
   virtual void on_directory_replaced(Place, bool /*by_backup*/) {}
 

@@ -1,13 +1,17 @@
 #include "sim/features/rolled_machine.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "base/duration_text.h"
 #include "services/rollout/records.h"
 
 namespace hearsay::sim {
 namespace {
 
 constexpr Duration kHealthyAtFirst = std::chrono::seconds(1);  // with Flaw::turns_unhealthy
+// Longer than any wait for a member that is silent.
+constexpr Duration kSlowCommandMax = std::chrono::seconds(20);
 constexpr const char* kNoRoom = "no space left on device";
 
 }  // namespace
@@ -85,13 +89,18 @@ RolledMachine::Readiness RolledMachine::prepare(const std::string& version, cons
 }
 
 Result<RolledMachine::Applied> RolledMachine::apply(const std::string& version, bool is_trial) {
+  if (std::exchange(owes_result_, false)) return Applied::changed;
   if (!agents_.node(place_).read(ReadRolloutVersion{kRolledPrefix, version}))
     return fail(Errc::not_found, "its agent lacks the version");
   if (is_trial && has_good_version_ && !has_files() && !has_fallback() && !is_disk_full())
     directory.fallback = services::rollout::kEmptyVersion;
-  if (!is_disk_full() || are_alike(version, directory.present)) return run(version);
-  unwritten_ = version;
-  return Applied::unchanged;
+  if (is_disk_full() && !are_alike(version, directory.present)) {
+    unwritten_ = version;
+    return Applied::unchanged;
+  }
+  const Applied applied = run(version);
+  owes_result_ = applied == Applied::changed && is_command_running();
+  return owes_result_ ? Applied::interrupted : applied;
 }
 
 void RolledMachine::maybe_retry() {
@@ -102,6 +111,20 @@ std::string RolledMachine::error() const {
   if (!unwritten_.empty()) return kNoRoom;
   const bool starts = flaw() == RolledVersion::Flaw::none || flaw() == RolledVersion::Flaw::turns_unhealthy;
   return starts ? "" : "it does not start";
+}
+
+void RolledMachine::end_command() {
+  command_ends_at_ = {};
+  owes_result_ = false;
+}
+
+void RolledMachine::start_command() {
+  const bool is_slow = agents_.plan().slow_commands && rng_.chance(0.3);
+  const Duration takes = is_slow ? rng_.within(kSlowCommandMax) : Duration{};
+  since_ = command_ends_at_ = agents_.cluster().elapsed() + takes;
+  if (is_slow)
+    agents_.say(place_,
+                "runs a command for " + base::duration_text(std::chrono::ceil<std::chrono::seconds>(takes)));
 }
 
 RolledMachine::Applied RolledMachine::run(const std::string& version) {
@@ -117,8 +140,8 @@ RolledMachine::Applied RolledMachine::run(const std::string& version) {
     return Applied::unchanged;
   }
   is_running = true;
-  if (!has_the_files) since_ = agents_.cluster().elapsed();
   agents_.say(place_, "applies: " + versions_.at(version).value);
+  if (!has_the_files) start_command();
   const auto before = !has_fallback() || directory.fallback == kEmptyVersion ? FilesBefore::none
                       : directory.fallback == kLocalVersion                  ? FilesBefore::own
                                                                              : FilesBefore::version;

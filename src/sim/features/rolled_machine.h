@@ -1,8 +1,7 @@
-// A simulated server for rollouts: a directory, its sync, and a program that runs what is in the directory.
+// A simulated server for rollouts: a directory, and a program that runs what is in the directory.
 #pragma once
 
 #include <map>
-#include <optional>
 #include <string>
 
 #include "services/rollout/follower.h"
@@ -27,17 +26,19 @@ class RolledMachine final : public services::rollout::Machine {
   };
   Directory directory;
   bool is_running = false;         // its program
-  bool is_barred = false;          // its agent has refused its last step, for lack of the permission
   bool hangs_when_broken = false;  // so its check fails only at the timeout
-  bool is_boot_script = false;     // `sync` is that, and ends when it has the first files
   Duration booted_at{};            // its service is unhealthy until then
-  std::optional<services::rollout::Follower> sync;
-  Rollout status;  // that its agent has last shown
+  Rollout status;                  // that its agent has last shown
 
   // What the check of its service says.
   void add_health(StepRollout& step) const;
   // What `--once --last-good` does in the directory of a sync.
   void run_boot_script();
+  // The files change at once, but `--then` may take a while (ClusterPlan::slow_commands). apply() cannot wait for
+  // that, so it answers `interrupted`, which is true if the sync ends meanwhile. Its next call has the result.
+  bool is_command_running() const { return agents_.cluster().elapsed() < command_ends_at_; }
+  bool owes_result() const { return owes_result_; }
+  void end_command();
 
   bool has_files() const override { return !directory.present.empty(); }
   Result<void> save_memory(const std::string& memory) override;
@@ -56,12 +57,16 @@ class RolledMachine final : public services::rollout::Machine {
   // Whether two versions have the same files for this machine.
   bool are_alike(const std::string& left, const std::string& right) const;
   Applied run(const std::string& version);
+  void start_command();
 
   Agents& agents_;
   const Place place_;
   const std::map<std::string, RolledVersion>& versions_;
   RolloutPromises& promises_;
-  Duration since_{};
+  base::Rng rng_ = base::Rng(agents_.plan().seed + place_).fork("slow commands");
+  Duration since_{};  // its program has run with the present files
+  Duration command_ends_at_{};
+  bool owes_result_ = false;
   bool has_good_version_ = false;
   std::string excluded_from_;  // a version that changed nothing here when it was rolled out
   std::string unwritten_;      // a version for which the disk had no room

@@ -1,6 +1,7 @@
 #include "sim/features/rollout_promises.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/listed.h"
 #include "sim/features/calm.h"
@@ -18,6 +19,7 @@ void RolloutPromises::note_soaked_machines() {
   for (const auto& [place, machine] : machines_) {
     if (machine.version.empty() || versions_.at(machine.version).flaw_at(place) != RolledVersion::Flaw::none)
       continue;
+    if (!machine.is_watched) continue;
     // A machine's clock may run fast by a tenth.
     if (agents_.cluster().elapsed() - machine.since < agents_.plan().rollout_soak * 9 / 10) continue;
     History& history = histories_[machine.version];
@@ -150,6 +152,33 @@ void RolloutPromises::on_started(Place place) { machines_[place].up_since = agen
 void RolloutPromises::on_shutdown(Place place) {
   note_soaked_machines();
   for (Group* group : histories_[machines_[place].version].groups()) group->exposed.erase(place);
+}
+
+void RolloutPromises::on_unwatched(Place place) {
+  note_soaked_machines();
+  machines_[place].is_watched = false;
+}
+
+void RolloutPromises::on_watched(Place place) {
+  MachineLog& machine = machines_[place];
+  if (!std::exchange(machine.is_watched, true)) machine.since = agents_.cluster().elapsed();
+}
+
+// Like a shutdown, but the next machine must have waited until now.
+void RolloutPromises::on_unwatched_turn_over(Place place, const std::string& version) {
+  MachineLog& machine = machines_[place];
+  if (machine.version == version && histories_[version].staged.exposed.contains(place))
+    machine.turn = MachineLog::Turn::resumed;
+  for (Group* group : histories_[version].groups()) group->exposed.erase(place);
+}
+
+void RolloutPromises::check_time_without_agent(Place place, Duration away_for) {
+  // The others give its turn away after this time.
+  constexpr Duration kUnwatchedMax = std::chrono::seconds(12);
+  const std::string& version = machines_[place].version;
+  if (away_for < kUnwatchedMax || version.empty() || histories_[version].at_once.contains(place)) return;
+  agents_.found(place, "a sync without its agent takes back a version that is on trial",
+                "it still has \"" + versions_.at(version).value + "\"");
 }
 
 void RolloutPromises::on_barred(Place place) {

@@ -63,6 +63,13 @@ class RolloutPromises {
   void on_unaffected(Place place, const std::string& version);
   void on_started(Place place);
   void on_shutdown(Place place);
+  // Its agent is away, or its command has not ended. Until on_watched(), its time with the version proves nothing.
+  void on_unwatched(Place place);
+  void on_watched(Place place);
+  // Its agent has stayed away, so its sync has taken this version back, or would have if it had any other files.
+  void on_unwatched_turn_over(Place place, const std::string& version);
+  // The machine has other files to go back to, and its agent has crashed or was told to end this long ago.
+  void check_time_without_agent(Place place, Duration away_for);
   void on_barred(Place place);
   // A check has found the service broken, and the agent has refused the step that says so.
   void on_broken_while_barred(Place place);
@@ -98,10 +105,12 @@ class RolloutPromises {
     std::set<Place> at_once{};  // the machines of that stage
   };
   struct MachineLog {
-    // It was barred in its turn, and had nothing to go back to. So its next turn changes no files.
+    // It was barred or lost its agent in its turn, and had nothing to go back to. So its next turn changes no
+    // files.
     enum class Turn : std::uint8_t { usual, interrupted, resumed };
     Turn turn = Turn::usual;
     bool was_barred_in_turn = false;  // and it still runs that version
+    bool is_watched = true;
     std::string version{};
     Duration since{};
     Duration up_since = Duration::max();

@@ -7,9 +7,9 @@
 
 #include "hearsay/readiness.h"
 #include "hearsay/state.h"
-#include "services/rollout/follower.h"
 #include "services/rollout/records.h"
 #include "sim/features/rolled_machine.h"
+#include "sim/features/rolled_sync.h"
 #include "sim/features/rollout_promises.h"
 
 namespace hearsay::sim {
@@ -19,10 +19,8 @@ using Flaw = RolledVersion::Flaw;
 using services::rollout::kEmptyVersion;
 using services::rollout::kLocalVersion;
 
-constexpr Duration kStepPause = std::chrono::milliseconds(500);
 // The manual allows a soak and 15 s, and a machine's clock may run fast by a tenth.
 constexpr Duration kBootMax = std::chrono::seconds(15);
-constexpr Duration kSetUpMax = std::chrono::seconds(3);
 constexpr unsigned kOperatorPauseSeconds = 10;
 
 std::string id_of_value(const std::string& value) { return services::rollout::version_of({{"conf", value}}); }
@@ -79,18 +77,12 @@ class StagedVersions final : public Feature {
       agents_.ask(place, WriteState{{{std::string(state_keys::kRelease), "simulated"}}});
       return watch(place);
     }
-    if (agents_.plan().slow_services) machine.booted_at = agents_.cluster().elapsed() + boot_rng_.within(kBootMax);
-    if (is_new && may_have_own_files_ && rng_.chance(0.5)) machine.directory.present = kLocalVersion;
-    if (agents_.plan().boot_scripts) machine.run_boot_script();
-    const bool has_no_files = !machine.has_files() || machine.directory.present == kEmptyVersion;
-    machine.is_boot_script = agents_.plan().boot_scripts && agents_.plan().vacant_groups &&
-                             place >= agents_.plan().nodes && has_no_files;
-    start_sync(machine);
     promises_.on_started(place);
-    step(place);
+    ends_alone_.erase(place);
+    without_agent_.erase(place) > 0 ? syncs_.at(place).on_agent_returned() : boot(place, is_new);
+    if (agents_.plan().agents_end_alone && end_rng_.chance(0.7)) ends_alone_.insert(place);
   }
 
-  // The machine shuts down. On every second one, the sync's last step comes too late for its agent.
   void on_handing_over(Place place) override {
     if (!is_used_) return;
     if (is_ending_alone(place)) {
@@ -101,25 +93,26 @@ class StagedVersions final : public Feature {
       // Not at its start, because it may have returned to another cluster than the one that waits for it.
       unwitnessed_.erase(name_of(place));
     }
-    auto& sync = machines_.at(place).sync;
-    if (!is_set_up(place)) sync.reset();  // it has never run, so it saves nothing
-    const bool awaits_sync = std::exchange(machines_.at(place).is_boot_script, false);
-    if (sync || awaits_sync) promises_.on_shutdown(place);
-    if (!sync) return;
-    const StepRollout last = sync->last_step();
-    if (place % 2 == 0) agents_.ask(place, last);
-    sync->finish();
-    sync.reset();
+    if (!has_sync(place)) return;
+    does_machine_outlive_agent(place) ? syncs_.at(place).on_agent_ending() : syncs_.at(place).shut_down();
   }
 
-  void on_ended(Place place, bool /*in_order*/) override {
+  void on_ended(Place place, bool in_order) override {
     if (!is_used_) return;
-    machines_.at(place).is_running = false;
-    promises_.on_runs(place, "", FilesBefore::none);
+    if (!does_machine_outlive_agent(place)) return end_machine(place);
+    agents_.say(place, "keeps its sync and its service running");
+    without_agent_[place] = in_order;
+    syncs_.at(place).on_agent_ended();
+  }
+
+  void on_power_off(Place place) override {
+    ends_alone_.erase(place);
+    if (without_agent_.contains(place)) end_machine(place);
   }
 
   void on_directory_replaced(Place place, bool by_backup) override {
     if (!is_used_) return;
+    if (without_agent_.contains(place)) end_machine(place);
     promises_.on_disk_replaced(place);
     machines_.at(place).status = {};
     if (!by_backup) machines_.at(place).directory = {};
@@ -163,8 +156,9 @@ class StagedVersions final : public Feature {
     note_unwitnessed_ends(place);
   }
 
-  // Once the faults are over, an operator looks after what accidents have stopped.
   void each_second() override {
+    for (const auto& [place, has_ended_in_order] : without_agent_) syncs_.at(place).step_without_agent();
+    // Once the faults are over, an operator looks after what accidents have stopped.
     if (!is_used_ || agents_.clock() < agents_.plan().duration) return;
     join_agents_without_seed();
     if (!may_need_operator() || ++seconds_ % kOperatorPauseSeconds != 0) return;
@@ -178,12 +172,12 @@ class StagedVersions final : public Feature {
   std::string disagreement(const std::vector<Place>& together) override {
     if (!is_used_ || agents_.plan().patience == Duration{}) return {};
     std::vector<Place> taking_part = together;
-    std::erase_if(taking_part, [this](Place place) { return machines_.at(place).is_barred || !has_sync(place); });
+    std::erase_if(taking_part, [this](Place place) { return !has_sync(place) || is_barred(place); });
     if (taking_part.empty()) return {};
     // Members without a sync must show the same result.
     for (const Place place : together) {
       const RolledMachine& machine = machines_.at(place);
-      if (machine.is_barred) continue;
+      if (is_barred(place)) continue;
       // The members that had all keys are gone, and it says so.
       const Node& node = agents_.node(place);
       const bool lacks_keys = node.read(ReadCopyState{}) != CopyState::complete || node.read(ReadKvOverflow{});
@@ -306,60 +300,40 @@ class StagedVersions final : public Feature {
   void watch(Place place) {
     ask_for_status(place);
     promises_.on_told_good(place, machines_.at(place).status.good);
-    agents_.later(place, kStepPause, [this, place] { watch(place); });
+    agents_.later(place, kSyncPause, [this, place] { watch(place); });
   }
 
-  void start_sync(RolledMachine& machine) {
-    machine.sync.emplace(machine, StepRollout{.prefix = kRolledPrefix,
-                                              .stages = kRolloutStages,
-                                              .soak = agents_.plan().rollout_soak,
-                                              .memory = machine.directory.memory,
-                                              .process = machine.is_boot_script ? "" : "sync"});
-  }
-
-  void end_boot_script(Place place) {
+  void boot(Place place, bool is_new) {
+    const ClusterPlan& plan = agents_.plan();
     RolledMachine& machine = machines_.at(place);
-    agents_.say(place, "has run its boot script");
-    agents_.ask(place, machine.sync->hand_over());
-    machine.sync.reset();
-    agents_.later(place, boot_rng_.within(kSetUpMax), [this, place, &machine] {
-      if (!std::exchange(machine.is_boot_script, false)) return;  // it is shutting down
-      start_sync(machine);
-      step(place);
-    });
+    if (plan.slow_services) machine.booted_at = agents_.cluster().elapsed() + boot_rng_.within(kBootMax);
+    if (is_new && may_have_own_files_ && rng_.chance(0.5)) machine.directory.present = kLocalVersion;
+    if (plan.boot_scripts) machine.run_boot_script();
+    const bool has_no_files = !machine.has_files() || machine.directory.present == kEmptyVersion;
+    const bool fetches_first = plan.boot_scripts && plan.vacant_groups && place >= plan.nodes && has_no_files;
+    RolledSync& sync = syncs_.try_emplace(place, agents_, place, machine, promises_, boot_rng_).first->second;
+    sync.is_set_up = [this, place] { return is_set_up(place); };
+    sync.before_step = [this, place] { ask_for_status(place); };
+    sync.start(fetches_first ? RolledSync::Program::boot_script : RolledSync::Program::sync);
   }
 
-  void step(Place place) {
-    RolledMachine& machine = machines_.at(place);
-    if (!machine.sync) return;
-    if (!is_set_up(place)) return agents_.later(place, kStepPause, [this, place] { step(place); });
-    ask_for_status(place);
-    StepRollout next = machine.sync->next_step();
-    if (!machine.is_boot_script) machine.add_health(next);
-    const bool is_broken = next.unhealthy == kBrokenService;
-    agents_.ask(place, next, [this, place, is_broken, &machine](const CommandDone& done) {
-      if (!machine.sync) return;
-      const Time now = agents_.cluster().now(place).steady;
-      const bool is_barred = done.error && done.error->is_forbidden;
-      if (std::exchange(machine.is_barred, is_barred) != is_barred)
-        is_barred ? promises_.on_barred(place) : promises_.on_allowed_again(place);
-      if (is_barred && is_broken) promises_.on_broken_while_barred(place);
-      if (done.error) {
-        using Silence = services::rollout::Follower::Silence;
-        machine.sync->on_no_answer(now, is_barred ? Silence::refused : Silence::agent_away, {}, is_broken);
-      } else {
-        const RolloutTask task = answer_in<StepRollout>(done.answer);
-        promises_.on_told_good(place, task.good);
-        static_cast<void>(machine.sync->on_task(now, task));  // it tries again with the next step
-        if (machine.is_boot_script && machine.sync->has_fetched()) return end_boot_script(place);
-      }
-      agents_.later(place, kStepPause, [this, place] { step(place); });
-    });
+  bool does_machine_outlive_agent(Place place) const {
+    return ends_alone_.contains(place) && syncs_.at(place).can_outlive_agent();
   }
 
+  void end_machine(Place place) {
+    // The others go by the orderly end of its agent, whatever happens to the machine afterwards.
+    if (const auto end = without_agent_.extract(place); end && end.mapped()) promises_.on_shutdown(place);
+    if (has_sync(place)) syncs_.at(place).kill();
+    machines_.at(place).is_running = false;
+    machines_.at(place).end_command();
+    promises_.on_runs(place, "", FilesBefore::none);
+  }
+
+  bool is_barred(Place place) const { return has_sync(place) && syncs_.at(place).is_barred(); }
   bool is_barred(const std::string& name) const {
     return std::ranges::any_of(
-        machines_, [&](const auto& entry) { return name_of(entry.first) == name && entry.second.is_barred; });
+        syncs_, [&](const auto& entry) { return name_of(entry.first) == name && entry.second.is_barred(); });
   }
 
   // It does not run, or is in another cluster by now.
@@ -428,11 +402,15 @@ class StagedVersions final : public Feature {
       has_fault(agents_.plan(), Fault::What::rollout) || has_fault(agents_.plan(), Fault::What::deadly_rollout);
   base::Rng rng_ = base::Rng(agents_.plan().seed).fork("first syncs");
   base::Rng boot_rng_ = base::Rng(agents_.plan().seed).fork("boots");
+  base::Rng end_rng_ = base::Rng(agents_.plan().seed).fork("ends of agents");
   const bool may_have_own_files_ = rng_.chance(0.25);
   const bool do_services_hang_ = base::Rng(agents_.plan().seed).fork("hanging services").chance(0.2);
   std::map<std::string, RolledVersion> versions_;
   RolloutPromises promises_{agents_, versions_};
   std::map<Place, RolledMachine> machines_;
+  std::map<Place, RolledSync> syncs_;
+  std::set<Place> ends_alone_;           // the next end of these agents is not that of their machines
+  std::map<Place, bool> without_agent_;  // machines that run, and whether their agent has ended in order
   std::set<std::tuple<Place, std::string, std::string>> skipped_;  // where, in which version, and whom
   std::set<std::string> unwitnessed_;                              // see note_unwitnessed_ends()
   bool has_leave_failed_ = false;

@@ -206,6 +206,32 @@ ClusterPlan with_groups(ClusterPlan plan) {
   return plan;
 }
 
+ClusterPlan with_slow_commands(ClusterPlan plan) {
+  plan.slow_commands = base::Rng(plan.seed).fork("slow commands").chance(0.2);
+  return plan;
+}
+
+ClusterPlan with_agent_restarts(ClusterPlan plan) {
+  base::Rng rng = base::Rng(plan.seed).fork("agent restarts");
+  plan.agents_end_alone = rng.chance(0.25);
+  if (!plan.agents_end_alone) return plan;
+  std::vector<Duration> writes;
+  for (const Fault& fault : plan.faults) {
+    if (fault.what == Fault::What::rollout) writes.push_back(fault.at);
+  }
+  for (const Duration written_at : writes) {
+    for (auto left = rng.bounded(3); left > 0; --left) {
+      Fault restart{.what = Fault::What::stop, .at = written_at + any_of(rng, Duration{}, seconds(10))};
+      restart.place = rng.bounded(plan.nodes);
+      // Around the time after which a sync goes back, and the others give its turn away.
+      restart.lasts = any_of(rng, seconds(1), seconds(15));
+      plan.faults.push_back(restart);
+    }
+  }
+  set_times(plan, end_of_faults(plan));
+  return plan;
+}
+
 ClusterPlan with_final_shutdowns(ClusterPlan plan) {
   if (base::Rng(plan.seed).fork("final shutdowns").chance(0.5)) return plan;
   base::Rng rng = base::Rng(plan.seed).fork("scale-in");

@@ -32,5 +32,9 @@ ClusterPlan with_final_shutdowns(ClusterPlan plan);
 ClusterPlan with_slow_services(ClusterPlan plan);
 // In a quarter of the plans, versions have a file that only some machines get.
 ClusterPlan with_groups(ClusterPlan plan);
+// In a fifth of the plans, a sync may be busy with one command for a long time.
+ClusterPlan with_slow_commands(ClusterPlan plan);
+// In a quarter of the plans, machines outlive their agents, and some agents are restarted during the stages.
+ClusterPlan with_agent_restarts(ClusterPlan plan);
 
 }  // namespace hearsay::sim

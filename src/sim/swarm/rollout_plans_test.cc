@@ -188,7 +188,7 @@ TEST(Swarm, a_seed_from_before_groups_could_be_vacant_does_not_fail_again) {
       "a dead first member lost its place before the only witness of its turn had noticed its silence");
 }
 
-TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
+TEST(Swarm, seeds_of_whole_machines_that_once_failed_do_not_fail_again) {
   constexpr std::pair<std::uint64_t, const char*> kFound[] = {
       {1302876, "a halt named a later stage, because members without a report were taken to have passed"},
       {650182, "members that had left restarted as a cluster of their own, and the operator did not join them"},
@@ -214,6 +214,16 @@ TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
       {1753576, "a machine crashed in its turn, and a late one got the same change before the halt was recorded"},
       {1542343,
        "the simulated syncs named no group for a tagged file, so a machine without it was its first stage"},
+  };
+  for (const auto& [seed, why] : kFound) expect_to_hold(whole_machines_plan(seed), why);
+}
+
+TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
+  constexpr std::pair<std::uint64_t, const char*> kFound[] = {
+      {1805932, "a member that had just started gave away the turn of one whose sync had not gone back yet"},
+      {1806047, "a machine on which the first version had failed took an untried change without a turn"},
+      {1821315, "new machines outvoted the members behind a partition, and both sides began a first stage"},
+      {1832446, "a member that had been cut off saw only the shutdown after a crash, and its plan excused both"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
 }

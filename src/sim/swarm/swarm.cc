@@ -354,7 +354,7 @@ ClusterPlan replaced_fleet_plan(std::uint64_t seed) {
   return with_early_verdicts(with_steady_replacement(rng, with_groups(std::move(plan))));
 }
 
-ClusterPlan rollout_swarm_plan(std::uint64_t seed) {
+ClusterPlan whole_machines_plan(std::uint64_t seed) {
   if (base::Rng(seed).fork("kind of fleet").chance(0.1)) return replaced_fleet_plan(seed);
   if (base::Rng rng = base::Rng(seed).fork("ending group"); rng.chance(0.05)) {
     ClusterPlan plan = plan_of_agents(seed, rng);
@@ -365,6 +365,12 @@ ClusterPlan rollout_swarm_plan(std::uint64_t seed) {
     return with_slow_services(with_early_verdicts(with_vacant_groups(rng, std::move(plan))));
   }
   return with_groups(with_slow_services(with_early_verdicts(with_final_shutdowns(returning_fleet_plan(seed)))));
+}
+
+ClusterPlan rollout_swarm_plan(std::uint64_t seed) {
+  ClusterPlan plan = whole_machines_plan(seed);
+  const bool has_time_limit = plan.rollout_max != Duration{};
+  return has_time_limit ? plan : with_slow_commands(with_agent_restarts(std::move(plan)));
 }
 
 ClusterPlan swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, false); }

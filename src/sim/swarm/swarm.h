@@ -20,6 +20,8 @@ ClusterPlan with_zones(ClusterPlan plan);
 ClusterPlan all_swarm_plan(std::uint64_t seed);
 // Only one kind of those plans: versions are rolled out while machines come and go.
 ClusterPlan rollout_swarm_plan(std::uint64_t seed);
+// The same, but a sync always ends with its agent, and its commands take no time.
+ClusterPlan whole_machines_plan(std::uint64_t seed);
 // The same, but every machine that shuts down returns, and has the usual time for that.
 ClusterPlan returning_fleet_plan(std::uint64_t seed);
 // The same, but one machine after another is replaced, all the time.
