@@ -64,7 +64,7 @@ Follower::Follower(Machine& machine, StepRollout first) : machine_(machine), ste
   Report saved = decode<Report>(step_.memory);
   // To its agent, a sync that the version kills again and again would only seem busy.
   if (saved.phase == Phase::applying && saved.format >= kReportFormat && !saved.awaits_sync) {
-    restart_trial(saved);
+    restart_trial_after_crash(saved);
     saved.is_edited = true;
     step_.memory = encode(saved);
   }

@@ -98,6 +98,7 @@ struct Report {
   bool has_turned_unhealthy = false;  // in this trial, and has not recovered yet
   bool is_still_unhealthy = false;    // it has gone back, and a check has failed since
   std::uint32_t interruptions = 0;    // of this trial, by an end or a restart
+  bool is_last_try = false;           // one more interruption is a failure
   std::uint32_t repeats = 0;          // of tasks, ever; it is a part of their ids, so it is never reset
   bool is_refused = false;  // its agent has started since it was barred, and passes on what its sync has saved
   bool is_edited = false;   // only in the saved text: the sync has changed it without its agent
@@ -171,6 +172,7 @@ struct Report {
     field("unhealthy", has_turned_unhealthy);
     field("still_unhealthy", is_still_unhealthy);
     field("interruptions", interruptions);
+    field("last_try", is_last_try);
     field("repeats", repeats);
     field("refused", is_refused);
     field("edited", is_edited);

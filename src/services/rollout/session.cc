@@ -199,6 +199,12 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   }
   if (!goes_back_by_itself(step) && is_unwatched(facts) && now - running_since_ >= kFindingFleetMax)
     withdraw_from_trial(report_);
+  // Its agent keeps restarting. Only some time without the version shows whether that is the cause.
+  const bool needs_calm = report_.interruptions > kInterruptionsMax && !report_.is_last_try && !report_.is_new;
+  if (needs_calm && is_trying(report_.phase)) {
+    withdraw_from_trial(report_);
+    report_.passed.clear();
+  }
   if (step.is_stopping) {
     end_in_order(report_);
   } else if (facts.blocked_by == Rollout::Cause::none) {
@@ -279,7 +285,7 @@ void Session::notice_new_process(const StepRollout& step) {
   const bool is_at_risk =
       report_.phase == Phase::applying || (report_.phase == Phase::soaking && step.keeps_fallback);
   if (is_new_process && is_at_risk && !report_.is_new && !step.is_stopping) fail_trial(report_, kSyncKilled);
-  if (report_.phase == Phase::soaking || report_.phase == Phase::passed) restart_trial(report_);
+  if (report_.phase == Phase::soaking || report_.phase == Phase::passed) restart_trial_after_crash(report_);
 }
 
 // Steps alone are no progress. A program that the version kills takes one after each start.

@@ -14,7 +14,7 @@ constexpr const char* kAwaitsCheck =
     "its soak has not begun, because no check has run since it applied the version";
 
 std::string calm_note() {
-  return "it has ended twice while it tried the version, so it first runs for " +
+  return "it has ended twice or more while it tried the version, so it first runs for " +
          base::duration_text(kCalmBeforeLastTry) + " without it";
 }
 

@@ -222,12 +222,16 @@ TEST_F(RolloutSession, a_shutdown_keeps_a_version_that_has_passed_but_not_one_th
   EXPECT_EQ(shut_down(), "old");
 }
 
-TEST_F(RolloutSession, a_restart_of_the_agent_begins_the_soak_again_and_the_third_is_a_failure) {
+TEST_F(RolloutSession, restarts_of_the_agent_begin_the_soak_again_and_fail_only_if_they_stop_without_the_version) {
   for (int restarts = 0; restarts < 3; ++restarts) {
     run(25);
     EXPECT_EQ(own().phase, Phase::soaking);
     EXPECT_EQ(run_without_agent(3), "new");
   }
+  EXPECT_EQ(run(25), "old");
+  EXPECT_EQ(own().phase, Phase::waiting);
+  EXPECT_EQ(run(15), "new");
+  run_without_agent(3);
   EXPECT_EQ(run(1), "old");
   EXPECT_EQ(own().phase, Phase::failed);
 }

@@ -11,12 +11,15 @@ bool apply_event(Report& report, Event event) {
   report.phase = *phase;
   report.awaits_sync = false;
   if (event == Event::turn) ++report.turns;
+  if (event == Event::confirmed) report.is_last_try = report.interruptions >= kInterruptionsMax;
+  if (event == Event::new_trial) report.is_last_try = false;
   if (report.phase == Phase::waiting) report.is_late = report.is_new = false;
   return true;
 }
 
 void count_interruption(Report& report) {
-  if (is_trying(report.phase) && ++report.interruptions > kInterruptionsMax)
+  if (!is_trying(report.phase) || ++report.interruptions <= kInterruptionsMax) return;
+  if (report.is_last_try || report.is_new)
     fail_trial(report, "its agent or sync has ended " + std::to_string(report.interruptions) +
                            " times while it tried the version");
 }
@@ -30,6 +33,11 @@ void fail_trial(Report& report, const std::string& why) {
 void restart_trial(Report& report) {
   count_interruption(report);
   apply_event(report, Event::restart);
+}
+
+void restart_trial_after_crash(Report& report) {
+  if (is_trying(report.phase) && report.interruptions >= kInterruptionsMax) report.is_last_try = true;
+  restart_trial(report);
 }
 
 void withdraw_from_trial(Report& report) {

@@ -15,11 +15,14 @@ inline constexpr Duration kCalmBeforeLastTry = std::chrono::seconds(30);
 
 // Makes every transition between phases. False: the event means nothing in the present one.
 bool apply_event(Report& report, Event event);
-// One too many fails the trial.
+// One too many fails the trial, if the member has first run for a while without the version. A new one has no
+// other.
 void count_interruption(Report& report);
 void fail_trial(Report& report, const std::string& why);
 // The soak begins again, unless that has happened too often.
 void restart_trial(Report& report);
+// The same for a crash of the program, which is never ordinary, so the third one fails the trial in any case.
+void restart_trial_after_crash(Report& report);
 // The trial ends without a result, and the member goes back.
 void withdraw_from_trial(Report& report);
 // The same, if the version may be the cause. That counts as a failure if it happens too often.
