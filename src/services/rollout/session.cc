@@ -79,7 +79,8 @@ Session::Session(std::string self, const StepRollout& first)
 
 std::optional<Session> Session::continue_by_heartbeat(std::string self, Time now, StepRollout heartbeat) {
   const Report saved = decode<Report>(heartbeat.memory);
-  if (saved.prefix != heartbeat.prefix || !is_trying(saved.phase) || saved.tried.empty()) return std::nullopt;
+  const bool has_news = is_trying(saved.phase) || saved.phase == Phase::failed;
+  if (saved.prefix != heartbeat.prefix || !has_news || saved.tried.empty()) return std::nullopt;
   heartbeat.done = saved.trial;  // so this is no new process
   heartbeat.has_gone_back = false;
   Session session(std::move(self), heartbeat);

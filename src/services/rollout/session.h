@@ -22,7 +22,7 @@ class Session {
   Session(std::string self, const StepRollout& first);
 
   // The agent has restarted while the program is busy with a task, so that it only sends heartbeats. The others
-  // would give its turn away. None: it has no trial.
+  // would give its turn away, or miss its failure while it goes back. None: it has no trial.
   static std::optional<Session> continue_by_heartbeat(std::string self, Time now, StepRollout heartbeat);
 
   // Its agent or its sync has started.

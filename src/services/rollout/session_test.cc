@@ -495,4 +495,12 @@ TEST_F(RolloutSession, two_machines_that_start_within_a_second_can_be_told_apart
   EXPECT_LT(first_start_at(WallTime(100s)), first_start_at(WallTime(100s + 50ms)));
 }
 
+TEST_F(RolloutSession, a_failure_without_the_agent_is_reported_while_the_sync_is_still_going_back) {
+  machine.failure = "no reload";
+  while (machine.present != "new") run(1);
+  EXPECT_EQ(run_without_agent(1), "old");
+  const StepRollout heartbeat{.prefix = "web/", .stages = "1,50%", .memory = machine.memory, .is_heartbeat = true};
+  EXPECT_EQ(Session::continue_by_heartbeat("a", now, heartbeat).value().report().phase, Phase::failed);
+}
+
 }  // namespace hearsay::services::rollout::test
