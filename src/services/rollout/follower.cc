@@ -117,6 +117,9 @@ void Follower::log_news(const std::string& memory) {
 // The agent names the fallback with every task. So a version that has become the good one is kept even if the
 // next trial begins in the same step.
 void Follower::maybe_keep(const RolloutTask& task) {
+  // No version has worked here. Its files are no better, but it can drop a later change by going back to them.
+  const bool waits_with_failed_files = task.id.empty() && task.version == kLocalVersion && !machine_.has_fallback();
+  if (waits_with_failed_files && machine_.has_files()) held_ = kLocalVersion;
   const bool is_settled = !may_be_taken_back(task) && !task.id.empty() && held_ == task.version;
   if (held_.empty() || !(is_settled || held_ == task.fallback)) return;
   if (kept_ != held_ || !machine_.has_fallback()) machine_.keep_as_fallback();

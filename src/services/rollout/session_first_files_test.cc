@@ -177,6 +177,8 @@ TEST_F(FirstVersion, does_not_spare_a_machine_on_which_it_has_failed_its_turn_fo
   facts.knows_fleet = true;
   EXPECT_EQ(run(5), "newer");
   EXPECT_EQ(own().turns, 1u);
+  unhealthy = "web is critical";
+  EXPECT_EQ(run(3), "new");
 }
 
 }  // namespace hearsay::services::rollout::test
