@@ -229,4 +229,15 @@ TEST_F(RolloutFleet, new_machines_do_not_outvote_a_member_that_confirms_another_
   EXPECT_TRUE(verdict().is_confirmed);
 }
 
+TEST_F(RolloutFleet, new_machines_replace_members_that_were_suspect_before_the_write_until_those_return) {
+  set("bc", Presence::unsure, 2min);
+  facts.present.plan = make_plan(facts);
+  EXPECT_EQ(facts.present.plan->suspects, (std::set<std::string>{"b", "c"}));
+  facts.present.plan->order = {"a", "b", "c", "d", "e", "f"};
+  facts.present.plan->added = {"d", "e", "f"};
+  EXPECT_EQ(allowed(), "a");
+  set("b", Presence::up, 0s);
+  EXPECT_EQ(revise_plan(facts, verdict().queue).suspects, std::set<std::string>{"c"});
+}
+
 }  // namespace hearsay::services::rollout::test

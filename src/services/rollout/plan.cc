@@ -73,6 +73,7 @@ class Revision {
     maybe_order_by_life_left();
     stop_counting_the_departed();
     forget_outdated_ends();
+    forget_former_suspects();
     queue_.groups.forget_ends_in_proven_groups(plan_);
     // Only when it matters or costs no further write, because a rollout is blocked while nobody can revise its
     // plan.
@@ -356,6 +357,12 @@ class Revision {
     }
   }
 
+  void forget_former_suspects() {
+    std::erase_if(plan_.suspects, [this](const std::string& name) {
+      return facts_.member(name).is_up() || !std::ranges::contains(plan_.order, name);
+    });
+  }
+
   void forget_outdated_ends() {
     std::erase_if(plan_.ended, [this](const auto& entry) {
       const auto& [name, run] = entry;
@@ -389,6 +396,7 @@ Plan make_plan(const Facts& facts) {
     // One that went down later keeps its place, so that both sides of a partition come to the same plan.
     if (member.may_be_up() || member.absent_for < facts.version_age) {
       placed.push_back(name);
+      if (member.absent_for > std::max(facts.version_age, facts.written_ago)) plan.suspects.insert(name);
     } else {
       plan.absent.insert(name);
     }

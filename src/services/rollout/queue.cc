@@ -112,10 +112,10 @@ void find_steady_members(Queue& queue, const Facts& facts) {
   const auto is_newcomer = [&](const std::string& name) {
     return (plan.added.contains(name) || !listed.contains(name)) && facts.member(name).is_up();
   };
-  // One with a place was there after the write, so it may have taken the version to the other side of a partition.
+  // One that was there after the write may have taken the version to the other side of a partition.
   const bool is_any_cut_off = std::ranges::any_of(queue.order, [&](const std::string& name) {
     const Presence presence = facts.member(name).presence;
-    return presence == Presence::down || presence == Presence::unsure;
+    return (presence == Presence::down || presence == Presence::unsure) && !plan.suspects.contains(name);
   });
   const auto is_steady = [&](const std::string& name) {
     return !is_back(name) && !((is_any_back || is_any_cut_off) && is_newcomer(name));

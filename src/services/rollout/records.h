@@ -230,7 +230,8 @@ struct Plan {
   std::set<std::string> interrupted{};  // they ended during their trial, and others got their turns
   std::uint32_t invited = 0;   // this many at its head had their turn before one that had passed left or restarted
   std::uint64_t began_ms = 0;  // when it was first written, if it was written again
-  std::set<std::string> added{};  // the first edition lacked them, and they came before any member had passed
+  std::set<std::string> suspects{};  // they have a place, but have not been up since before the write
+  std::set<std::string> added{};     // the first edition lacked them, and they came before any member had passed
   std::map<std::string, std::uint64_t> started{};  // Report::started of those in `order`
   // An operator has taken them out, or new machines have replaced them. A node that has missed that must not list
   // them as absent again, or two nodes would revise the plan in turn for ever.
@@ -270,6 +271,7 @@ struct Plan {
     field("member", order);
     field("absent", absent);
     field("gone", gone);
+    field("suspect", suspects);
     field("added", added);
     field("removed", removed);
     field("started", started);

@@ -271,7 +271,7 @@ Wait wait_for_share(const JudgedRun& judged) {
   const std::size_t needed = std::max((names.size() + 1) / 2, count_up(names, judged.facts) + 1);
   const char* which = !has_counted_share ? " members"
                       : judged.is_late   ? " members that were there during the stages"
-                                         : " members that have been running since it began";
+                                         : " members that were there at the write, and have not restarted";
   const char* advice = has_counted_share && !judged.is_late
                            ? "; they may have continued without the others, so use `hearsay rollout skip` "
                              "only for those that are gone"
