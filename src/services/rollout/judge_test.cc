@@ -42,6 +42,8 @@ TEST_F(RolloutJudge, members_that_are_too_busy_to_confirm_a_turn_are_named_and_b
   for (const char* name : {"d", "e", "f"}) facts.members.at(name).report.has.clear();
   EXPECT_EQ(verdict().rollout.state, Rollout::State::running);
   EXPECT_TRUE(verdict().rollout.reason.ends_with(" are still running commands")) << verdict().rollout.reason;
+  for (const char* name : {"d", "e", "f"}) facts.members.at(name).report.fallback.clear();
+  EXPECT_FALSE(verdict().rollout.reason.contains("command")) << "they have never had a version";
 }
 
 TEST_F(RolloutJudge, a_member_of_the_second_stage_waits_until_the_first_has_heard_of_its_turn) {

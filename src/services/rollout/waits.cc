@@ -324,7 +324,8 @@ std::optional<Wait> wait_for_busy_members(const JudgedRun& judged, const std::se
   std::vector<std::string> busy(std::from_range, unconfirmed_by);
   std::erase_if(busy, [&](const std::string& name) {
     const Report& report = judged.facts.member(name).report;
-    return !report.has.empty() || !report.note.empty();
+    const bool has_no_task = report.fallback.empty() && !is_trying(report.phase);
+    return !report.has.empty() || !report.note.empty() || has_no_task;
   });
   if (busy.empty()) return std::nullopt;
   return Wait{"most members must confirm the next turn, but " +
