@@ -116,6 +116,9 @@ struct Rollout {
   // These have left or shut down while they tried this version, and are not up now.
   std::vector<std::string> ended_in_trial{};
   std::vector<std::string> untried_groups{};  // see RolloutTask::untried_groups
+  // These have just stopped reporting, and may lack the version although it is done. Their syncs may be running
+  // while their agents restart, so wait until they are back, or no longer named here.
+  std::vector<std::string> may_return{};
 };
 const char* name_of(Rollout::State state);
 const char* name_of(Rollout::Cause cause);

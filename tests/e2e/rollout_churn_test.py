@@ -439,7 +439,7 @@ def test_a_wait_for_a_new_machine_outlasts_a_restart_of_its_agent(fleet):
     fleet.processes.append(waiting)
     assert waiting.stdout.readline() == f"waiting for {new.name}\n"
     new.end(signal.SIGTERM)
-    assert "stopped reporting while they applied it" in waiting.stdout.readline()
+    assert "only their agents are restarting" in waiting.stdout.readline()
     new.start()
     wait_until("it reports again", lambda: new.name in names_up(old), 20)
     new.sync.kill()
@@ -459,6 +459,18 @@ def test_a_wait_that_begins_just_after_the_restart_of_an_agent_gives_its_sync_ti
         assert "the time is over" in run(old, "rollout status web --wait --timeout 1s", 1)
     finally:
         new.sync.kill()
+
+
+@pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGKILL], ids=["stopped", "killed"])
+def test_a_wait_that_begins_while_the_agent_of_a_new_machine_is_down_gives_it_time_to_return(fleet, end):
+    old, _ = fleet.in_order(2)
+    new = fleet.add()
+    fleet.sync(new, then=f"{FAILS_IF_BAD}; sleep 100")
+    wait_until("it reports", lambda: (new.home / "seen").exists() and new.name in names_up(old), 60)
+    new.end(end)
+    wait_until("it is missed", lambda: rollout(old).get("may_return") == [new.name])
+    assert "only their agents are restarting" in run(old, "rollout status web --wait --timeout 1s", 1)
+    wait_until("its time is over", lambda: "may_return" not in rollout(old), 30)
 
 
 def test_a_sync_that_is_killed_while_its_agent_restarts_passes_no_turn_on(fleet, tmp_path):

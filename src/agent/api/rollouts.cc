@@ -53,7 +53,8 @@ api::Rollout rollout_view(const Rollout& rollout) {
           .needed = rollout.needed,
           .restored_in_part = rollout.is_restored_in_part,
           .ended_in_trial = rollout.ended_in_trial,
-          .untried_groups = rollout.untried_groups};
+          .untried_groups = rollout.untried_groups,
+          .may_return = rollout.may_return};
 }
 
 void list_rollouts(Cluster& cluster, const api::RolloutQuery& query, const ReplyWith<api::RolloutList>& reply) {

@@ -52,7 +52,8 @@ HEARSAY_STRUCT(Rollout, "The rollouts of one prefix.",
   (Count, needed, "How many members must have the version for a success.", kOmitEmpty),
   (bool, restored_in_part, "Whether it is halted because the restore of a snapshot has not ended.", kOmitEmpty),
   (List<Text>, ended_in_trial, "Members that have left or shut down while they tried this version, and are not up now.", kOmitEmpty),
-  (List<Text>, untried_groups, "The groups whose changes are in `good`, but have passed on no member yet.", kOmitEmpty));
+  (List<Text>, untried_groups, "The groups whose changes are in `good`, but have passed on no member yet.", kOmitEmpty),
+  (List<Text>, may_return, "Members that may lack the last good version, and whose agents may only be restarting. Each is named for up to 12 s.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutList, "The prefixes that members apply in stages.",
   (List<Rollout>, rollouts, "By prefix."));

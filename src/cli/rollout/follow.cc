@@ -17,7 +17,6 @@
 #include "cli/rollout/summary.h"
 #include "console/interrupts.h"
 #include "hearsay/holders.h"
-#include "services/rollout/facts.h"
 
 namespace hearsay::cli {
 namespace {
@@ -29,8 +28,6 @@ constexpr std::chrono::seconds kAgentAwayMax{60};
 constexpr std::chrono::seconds kOldFailuresMax{3};
 // For this long, a write that was made just before on another agent may still arrive.
 constexpr std::chrono::seconds kEarlierWritesMax{3};
-// For the first step or heartbeat of a sync whose agent has just restarted.
-constexpr std::chrono::seconds kFirstStepMax{3};
 constexpr int kFollowPauseMs = 250;
 
 // Follows one version of one prefix.
@@ -67,7 +64,6 @@ class FollowedRollout {
     maybe_warn_of_halted_changes(client);
     running_at_ = seen_at_;
     note_passed_members();
-    note_applying_members();
     has_seen_stages_ = has_seen_stages_ || last_.now.version != last_.good;
     await_success(client);
   }
@@ -120,32 +116,6 @@ class FollowedRollout {
     for (const api::RolloutMember& member : last_.members) {
       if (is_in_state(member, Rollout::MemberState::passed)) passed_[member.name] = member;
     }
-  }
-
-  // One that stops reporting then is remembered for a while. Its agent may only be restarting, or it has died of
-  // the version, and the halt is on its way.
-  void note_applying_members() {
-    for (const api::RolloutMember& member : last_.members) {
-      if (is_in_state(member, Rollout::MemberState::applying) && last_.now.version == last_.good &&
-          member.version != last_.good) {
-        applying_at_[member.name] = seen_at_;
-      } else if (!is_in_state(member, Rollout::MemberState::down)) {
-        applying_at_.erase(member.name);
-      }
-    }
-    std::erase_if(applying_at_,
-                  [this](const auto& entry) { return seen_at_ - entry.second >= services::rollout::kAbsentWait; });
-  }
-
-  // Its agent had ended in its trial, and is up again, so its sync may have been running all the time.
-  bool awaits_returned_member() {
-    bool is_any_awaited = false;
-    for (const std::string& name : last_.ended_in_trial) {
-      if (!std::ranges::contains(last_.not_taking_part, name)) continue;
-      const Clock::time_point returned_at = returned_at_.try_emplace(name, seen_at_).first->second;
-      is_any_awaited = is_any_awaited || seen_at_ - returned_at < kFirstStepMax;
-    }
-    return is_any_awaited;
   }
 
   std::vector<api::RolloutMember> members_with_version() const {
@@ -256,10 +226,6 @@ class FollowedRollout {
     }
     const auto lacking = members_lacking_good(last_);
     if (!lacking.empty()) return tell("waiting for " + base::listed(lacking));
-    if (const std::vector<std::string> missed(std::from_range, applying_at_ | std::views::keys); !missed.empty())
-      return tell("waiting a few seconds for these, which stopped reporting while they applied it: " +
-                  base::listed(missed));
-    if (awaits_returned_member()) return;
     // A new member that is not healthy yet may still halt it.
     for (const api::RolloutMember& member : last_.members) {
       if (is_in_state(member, Rollout::MemberState::soaking) && !member.note.empty())
@@ -286,6 +252,9 @@ class FollowedRollout {
             "if a member is gone for good: hearsay rollout skip " + printable(prefix_) + " NAME\n");
       is_unconfirmed_ = holders.is_agent_too_old;
     }
+    if (!last_.may_return.empty())
+      return tell("waiting a few seconds, in case only their agents are restarting: " +
+                  base::listed(last_.may_return));
     finish_if_delivered();
   }
 
@@ -312,10 +281,8 @@ class FollowedRollout {
   std::optional<std::string> version_;
   api::Rollout last_;
   RolloutProgress told_;
-  std::set<std::string> told_notes_;                      // of these members
-  std::map<std::string, api::RolloutMember> passed_;      // their rows, which go when their machines end
-  std::map<std::string, Clock::time_point> applying_at_;  // the last good version
-  std::map<std::string, Clock::time_point> returned_at_;  // see awaits_returned_member()
+  std::set<std::string> told_notes_;                  // of these members
+  std::map<std::string, api::RolloutMember> passed_;  // their rows, which go when their machines end
   bool has_ended_ = false;
   bool has_seen_stages_ = false;
   bool has_looked_for_halted_changes_ = false;

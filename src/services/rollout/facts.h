@@ -15,6 +15,8 @@ inline constexpr Duration kStepMax = std::chrono::seconds(10);
 // A member whose turn has come keeps its place for this long. A restart takes less, and after this time a sync
 // without its agent has gone back.
 inline constexpr Duration kAbsentWait = std::chrono::seconds(12);
+// For the first step or heartbeat of a sync whose agent has just started.
+inline constexpr Duration kFirstStepMax = std::chrono::seconds(3);
 // For the keys of a member that this node has just met.
 inline constexpr Duration kRecordsWait = std::chrono::seconds(5);
 // For each list of missing members in one report. The others follow when these are skipped.
@@ -66,6 +68,7 @@ struct Participant {
   bool has_left = false;           // it has left the cluster, or is forgotten
   bool is_leaving = false;         // it has begun to
   bool has_said_farewell = false;  // it has left or shut down in order, and is not back
+  bool may_be_restarting = false;  // its agent has just ended or returned, and its sync was still running
   bool has_hidden_crash = false;   // it went down in its trial, and only its next run has ended in order
   bool is_replaced = false;        // it is down or suspect, and a new member has come since
   bool is_barred = false;          // its role does not allow it to take part

@@ -169,6 +169,18 @@ std::vector<std::string> members_ended_in_trial(const Facts& facts, const Queue&
   return {names.begin(), names.end()};
 }
 
+std::vector<std::string> members_that_may_return(const Facts& facts) {
+  std::vector<std::string> names;
+  if (!facts.is_present_good()) return names;
+  for (const auto& [name, member] : facts.members) {
+    const Report& report = member.report;
+    const bool is_unfinished =
+        report.has != facts.good.version || (is_on_trial(report) && report.phase != Phase::passed);
+    if (member.may_be_restarting && is_unfinished && !facts.is_skipped(name)) names.push_back(name);
+  }
+  return names;
+}
+
 }  // namespace
 
 Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
@@ -214,6 +226,7 @@ Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
   }
   if (!verdict.lost.empty()) add(verdict.lost, 0);  // it holds up the rollout even after `force-leave`
   rollout.ended_in_trial = members_ended_in_trial(facts, queue);
+  rollout.may_return = members_that_may_return(facts);
   rollout.untried_groups.assign_range(facts.untried_groups);
   return rollout;
 }

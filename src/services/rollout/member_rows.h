@@ -5,8 +5,8 @@
 
 namespace hearsay::services::rollout {
 
-// The verdict's rollout with Rollout::members, other_stages, ended_in_trial and untried_groups. The verdict is that
-// of Facts::shown().
+// The verdict's rollout with Rollout::members, other_stages, ended_in_trial, may_return and untried_groups. The
+// verdict is that of Facts::shown().
 Rollout with_member_rows(const Facts& facts, const Verdict& verdict);
 
 }  // namespace hearsay::services::rollout

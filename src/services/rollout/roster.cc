@@ -168,6 +168,7 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
   const bool has_restarted = report && report->started != member.report.started;
   if (!member.is_reporting || has_restarted) seen_[name].reporting_since = context.now.steady;
   if (report && report->is_refused && !member.is_reporting) seen_[name].readmitted_until = context.after(kStepMax);
+  if (member.is_reporting && !report) seen_[name].report_dropped_at = context.now.steady;
   member.is_reporting = report.has_value();
   if (report) {
     if (!member.is_known() || report->trial != member.report.trial || report->phase != member.report.phase)
@@ -263,6 +264,11 @@ void Roster::observe(const Context& context, const Facts& facts, const std::stri
   seen.absent_since = member.is_up() ? kNever : absent_since;
   if (status == Status::failed) seen.absent_since = std::min(absent_since, members.row(id).status_since);
   member.absent_for = member.is_up() ? Duration{} : now - seen.absent_since;
+  const bool has_just_returned =
+      member.is_agent_up && !member.is_reporting &&
+      std::max(members.row(id).status_since, seen.report_dropped_at) > now - kFirstStepMax;
+  member.may_be_restarting = member.is_known() && !member.is_up() && !member.is_barred &&
+                             !member.report.is_stopped && (member.absent_for < kAbsentWait || has_just_returned);
   member.reporting_for = now - seen.reporting_since;
   member.phase_age = now - seen.phase_at;
 }

@@ -35,6 +35,7 @@ class Roster {
     Time changed_at = Time::min();  // its report
     Time phase_at{};
     Time reporting_since{};
+    Time report_dropped_at = Time::min();
     Time absent_since = kNever;
     Time readmitted_until = Time::min();  // see Participant::is_readmitted
     EndWitness end{};

@@ -9,6 +9,7 @@
 #include "services/kv/questions.h"
 #include "services/rollout/member_rows.h"
 #include "services/rollout/orders.h"
+#include "services/rollout/own_view.h"
 #include "services/rollout/permission.h"
 #include "services/rollout/saved_list.h"
 #include "services/rollout/witnesses.h"
@@ -213,6 +214,10 @@ void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& li
     Rollout& rollout = all.emplace_back(tracker.as_told(with_member_rows(tracker.facts(), tracker.shown())));
     rollout.history = tracker.ledger.history(tracker.facts(), rollout);
     rollout.not_taking_part = members_not_taking_part(context, tracker.facts(), rollout);
+    // Only its sync knows that this member takes part.
+    const std::string& self = context.config.name;
+    if (uptime_of(context) < kFirstStepMax && !tracker.facts().member(self).is_known())
+      rollout.may_return.push_back(self);
   }
   std::ranges::sort(all, {}, &Rollout::prefix);
   done<ListRollouts>(context, id, std::move(all));

@@ -458,7 +458,8 @@ void Tracker::review(Context& context) {
     return verdict.rollout.state != Rollout::State::running && verdict.rollout.state != Rollout::State::blocked;
   };
   const auto is_unsure = [](const auto& member) {
-    return member.second.presence == Presence::unsure || member.second.is_readmitted;
+    return member.second.presence == Presence::unsure || member.second.is_readmitted ||
+           member.second.may_be_restarting;
   };
   const bool is_at_rest = is_over(verdicts_.present) && is_over(verdicts_.late) && !has_duty() &&
                           facts_.blocked_by == Rollout::Cause::none &&

@@ -1034,6 +1034,7 @@ export interface Rollout {
   restored_in_part?: boolean;
   ended_in_trial?: string[];
   untried_groups?: string[];
+  may_return?: string[];
 }
 export interface RolloutFiles {
   tagged?: string[];
