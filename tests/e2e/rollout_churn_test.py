@@ -483,6 +483,19 @@ def test_a_sync_that_is_killed_while_its_agent_restarts_passes_no_turn_on(fleet,
     assert "its agent is up, but its sync has not reported" in run(second, "rollout status web")
 
 
+@pytest.mark.parametrize("going_back, status", [("sleep 12", 0), ("false", 1)], ids=["slow", "failing"])
+def test_a_sync_that_is_stopped_in_its_soak_finishes_going_back_or_says_so(fleet, tmp_path, going_back, status):
+    stopping = tmp_path / "stopping"
+    first, second, _ = fleet.in_order(3, soak="40s", then=f"! test -e {stopping} || grep -q 3 $HEARSAY_DIR/conf || {going_back}")
+    run(second, "kv put web/conf 3")
+    wait_until("it is watched", lambda: "is being watched" in rollout(second)["reason"], 60)
+    stopping.touch()
+    first.sync.terminate()
+    assert first.sync.wait(60) == status
+    stopping.unlink()
+    assert has(first) == "2"
+
+
 def test_a_member_whose_agent_has_restarted_is_listed_only_once(fleet):
     first, second = fleet.in_order(2)
     first.sync.kill()

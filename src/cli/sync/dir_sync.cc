@@ -124,8 +124,8 @@ std::optional<DirSync::Failed> DirSync::run(const std::string& command, const st
   });
   asio::posix::stream_descriptor signals(loop, ::dup(interrupts_.fd()));
   signals.async_wait(asio::posix::descriptor_base::wait_read, [&](const boost::system::error_code& error) {
-    if (!error)
-      program->hurry(purpose == Purpose::going_back ? kGoingBackAtEnd : Duration{}, std::chrono::seconds(5));
+    // Going back keeps its whole timeout, or the service would be left with the version.
+    if (!error && purpose != Purpose::going_back) program->hurry({}, std::chrono::seconds(5));
   });
   const auto must_end = [&] { return purpose != Purpose::going_back && must_end_command_ && must_end_command_(); };
   constexpr std::chrono::milliseconds kLookPause{250};
@@ -139,7 +139,7 @@ std::optional<DirSync::Failed> DirSync::run(const std::string& command, const st
   if (!ended.error.empty()) return Failed{ended.error, ""};
   const int status = ended.signal != 0 ? 128 + ended.signal : ended.status;
   const std::string how = !ended.late ? "exited with status " + std::to_string(status)
-                          : is_cut_short || interrupts_.wait(0)
+                          : is_cut_short || (interrupts_.wait(0) && purpose != Purpose::going_back)
                               ? "was ended"
                               : "was ended after " + base::duration_text(timeout_);
   if (ended.more_output) ended.output += "\n[the rest of the output was not kept]\n";

@@ -127,8 +127,6 @@ class DirSync {
   static constexpr std::chrono::seconds kDiskAgainMax{30};  // checking for free space costs next to nothing
 
   static constexpr std::chrono::seconds kComparePause{1};
-  // After a signal, a command that goes back still has this long.
-  static constexpr std::chrono::seconds kGoingBackAtEnd{10};
 
   // The reason of a failure, and the output of the command.
   struct Failed {

@@ -298,7 +298,14 @@ int take_part(const SyncOptions& options, StepRollout first, const StagedSource&
   }
   if (has_begun) {
     static_cast<void>(send_step(*client, follower.last_step(), kLastStepMax));
+    const bool was_on_trial = follower.is_on_trial();
     follower.finish();
+    if (was_on_trial && !follower.is_on_trial() && !machine.error().empty())
+      return report(
+          terminal, source.command,
+          {Errc::wrong_state,
+           "the earlier files are back, but the service may still run the version on trial: " + machine.error(),
+           "reload the service, or start this sync again"});
   }
   if (!options.once) return kDone;
   return report(terminal, source.command, {Errc::wrong_state, "interrupted; the directory has no files yet", ""});
