@@ -127,6 +127,12 @@ void Follower::maybe_keep(const RolloutTask& task) {
   on_trial_.clear();
 }
 
+// The commands have never worked with its fallback, so it has not kept that. A trial must still be undone.
+void Follower::maybe_keep_failed_files(const RolloutTask& task) {
+  const bool has_files_of_fallback = !task.fallback.empty() && (on_trial_.empty() || on_trial_ == task.fallback);
+  if (has_files_of_fallback && machine_.has_files() && !machine_.has_fallback()) machine_.keep_as_fallback();
+}
+
 Result<bool> Follower::on_task(Time now, const RolloutTask& task) {
   silent_since_ = kNever;
   if (task.id != task_.id || task.id == step_.done) failing_to_begin_since_ = kNever;
@@ -178,6 +184,7 @@ Result<bool> Follower::perform(Time now, const RolloutTask& task) {
   retry_at_ = later(now, kBootRetryPause);
   own_copy_task_.clear();
   const bool is_restored = std::exchange(restored_, {}) == task.version && !task.is_trial;
+  if (task.is_trial) maybe_keep_failed_files(task);
   const auto applied = machine_.apply(task.version, needs_agent(task));
   // Templates are rendered again, which needs room and the cluster's services. Going back must need neither.
   if (is_restored && (!applied || (*applied == Machine::Applied::unchanged && !machine_.error().empty()))) {

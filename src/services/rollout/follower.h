@@ -102,6 +102,7 @@ class Follower {
   void save(const std::string& memory);
   void log_news(const std::string& memory);
   void maybe_keep(const RolloutTask& task);
+  void maybe_keep_failed_files(const RolloutTask& task);
   bool maybe_ask_for_turn(const RolloutTask& task);
   Result<bool> perform(Time now, const RolloutTask& task);
   Result<bool> fail_to_begin(Time now, const Error& error);

@@ -181,4 +181,20 @@ TEST_F(FirstVersion, does_not_spare_a_machine_on_which_it_has_failed_its_turn_fo
   EXPECT_EQ(run(3), "new");
 }
 
+TEST_F(FirstVersion, is_what_a_machine_on_which_it_has_failed_returns_to_if_it_has_passed_elsewhere) {
+  for (const bool has_rebooted : {false, true}) {
+    start_with("");
+    machine.failure = "nginx does not start";
+    run(2);
+    finish("");
+    run(50);
+    ASSERT_EQ(own().phase, Phase::failed);
+    if (has_rebooted) reboot();
+    facts.present = {"newer", "4"};
+    finish("");
+    EXPECT_EQ(run(10), "new");
+    EXPECT_EQ(machine.applied["newer"], 1);
+  }
+}
+
 }  // namespace hearsay::services::rollout::test
