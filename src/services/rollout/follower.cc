@@ -23,6 +23,7 @@ bool may_be_taken_back(const RolloutTask& task) {
 }  // namespace
 
 bool is_sign_of_absence(const Error& error) {
+  if (error.is_forbidden) return false;
   return error.code == Errc::unreachable || error.code == Errc::timed_out || error.code == Errc::wrong_state;
 }
 

@@ -225,6 +225,7 @@ TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
       {1821315, "new machines outvoted the members behind a partition, and both sides began a first stage"},
       {1832446, "a member that had been cut off saw only the shutdown after a crash, and its plan excused both"},
       {1906674, "three restarts of one agent halted a good version"},
+      {1947523, "the simulated sync of a barred member ended its command, which a real one does not"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
 }
