@@ -17,6 +17,7 @@ std::set<std::string> group_ids(const std::string& version, const std::vector<st
 
 std::set<std::string> all_group_names(const Facts& facts) {
   std::set<std::string> names;
+  if (facts.present.plan) names = facts.present.plan->all_groups;
   for (const auto& [name, member] : facts.members) {
     if (member.report.all_groups_of == facts.present.version) names.insert_range(member.report.all_groups);
   }

@@ -138,6 +138,7 @@ class Revision {
     if (has_ended_in_order(member)) plan_.last_ended_start = member.report.first_start();
     if (has_ever_passed(member, facts_.present)) {
       plan_.passed_earlier.insert(name);
+      plan_.all_groups = all_group_names(facts_);
       return queue_.groups.note_pass(member, plan_);
     }
     queue_.groups.note_absence(member, plan_.ended_unhealthy.contains(name), plan_);

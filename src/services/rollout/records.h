@@ -255,6 +255,8 @@ struct Plan {
   std::uint32_t setbacks = 0;  // how often members that had passed have ended, and left none with the version
   // Report::groups whose first stage had passed when one of their members lost its place.
   std::set<std::string> proven_groups{};
+  // Report::all_groups as of then, because the node that records the result may have no report that names them.
+  std::set<std::string> all_groups{};
   // The other groups that have lost a member: the Unix time of the last orderly end in milliseconds or 0, how many
   // members have ended in their trial, and whether one had turned unhealthy.
   std::map<std::string, std::uint64_t> missed_groups{};
@@ -287,6 +289,7 @@ struct Plan {
     field("passed_earlier", passed_earlier);
     field("setbacks", setbacks);
     field("proven_group", proven_groups);
+    field("any_group", all_groups);
     field("missed_group", missed_groups);
     field("interrupted_group", interrupted_groups);
     field("unhealthy_group", unhealthy_groups);

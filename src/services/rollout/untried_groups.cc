@@ -7,6 +7,7 @@ namespace {
 
 // Programs that know nothing of groups cannot tell that a change is gone.
 bool are_present_groups_known(const Facts& facts) {
+  if (facts.present.plan && !facts.present.plan->all_groups.empty()) return true;
   return std::ranges::any_of(
       facts.members, [&](const auto& entry) { return entry.second.report.all_groups_of == facts.present.version; });
 }

@@ -3,6 +3,7 @@
 #include "services/rollout/fleet_test.h"
 #include "services/rollout/late_ends.h"
 #include "services/rollout/member_rows.h"
+#include "services/rollout/plan.h"
 
 namespace hearsay::services::rollout::test {
 
@@ -36,6 +37,15 @@ TEST_F(RolloutUntriedGroups, a_version_becomes_good_with_the_names_of_the_groups
   facts.tried_groups = {"cache"};
   set("abcdef", Phase::passed);
   EXPECT_EQ(verdict().due, Verdict::Due::good);
+  EXPECT_EQ(groups_left_untried(facts, verdict().queue), Names{"db"});
+}
+
+TEST_F(RolloutUntriedGroups, the_names_outlast_the_only_member_that_has_reported_them) {
+  name_groups({"db"});
+  set("a", Phase::passed);
+  set("a", Presence::departed);
+  facts.present.plan = revise_plan(facts, verdict().queue);
+  facts.members.erase("a");
   EXPECT_EQ(groups_left_untried(facts, verdict().queue), Names{"db"});
 }
 

@@ -226,6 +226,7 @@ TEST(Swarm, seeds_of_the_present_plans_that_once_failed_do_not_fail_again) {
       {1832446, "a member that had been cut off saw only the shutdown after a crash, and its plan excused both"},
       {1906674, "three restarts of one agent halted a good version"},
       {1947523, "the simulated sync of a barred member ended its command, which a real one does not"},
+      {1946765, "the only member that knew of a group had left, so the result did not name it as untried"},
   };
   for (const auto& [seed, why] : kFound) expect_to_hold(rollout_swarm_plan(seed), why);
 }
