@@ -1,6 +1,8 @@
 #include "cli/sync/heartbeat.h"
 
-#include "services/rollout/facts.h"
+#include <chrono>
+
+#include "runtime/net/clock.h"
 
 namespace hearsay::cli {
 namespace {
@@ -10,8 +12,20 @@ constexpr std::chrono::seconds kHeartbeatPatience{2};
 
 }  // namespace
 
-SyncHeartbeat::SyncHeartbeat(const ApiClient& client, AgentContact& contact, const StepRollout& step, DirSync& sync,
-                             Work work)
+Time SharedContact::now() { return net::SystemClock().now().steady; }
+
+Duration SharedContact::unanswered_for() const {
+  const std::scoped_lock lock(mutex_);
+  return contact_.unanswered_for(now());
+}
+
+bool SharedContact::is_lost() const {
+  const std::scoped_lock lock(mutex_);
+  return contact_.is_lost(now());
+}
+
+SyncHeartbeat::SyncHeartbeat(const ApiClient& client, SharedContact& contact, const StepRollout& step,
+                             DirSync& sync, Work work)
     : contact_(contact), sync_(sync) {
   api::RolloutStep heartbeat{.prefix = step.prefix,
                              .stages = step.stages,
@@ -35,7 +49,7 @@ SyncHeartbeat::~SyncHeartbeat() {
 }
 
 bool SyncHeartbeat::notice_lost_agent() {
-  if (!has_lost_agent_ && contact_.unanswered_for() >= services::rollout::kStepMax) {
+  if (!has_lost_agent_ && contact_.is_lost()) {
     has_lost_agent_ = true;
     sync_.print_message(
         "its agent has been away or cut off for 10s, so nobody watches this version; the command is ended");

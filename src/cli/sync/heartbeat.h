@@ -1,29 +1,32 @@
 // While it exists, it tells the agent that this process is alive, although a command keeps it from taking steps.
 #pragma once
 
-#include <atomic>
-#include <chrono>
 #include <future>
+#include <mutex>
 #include <thread>
 
 #include "cli/client/api_client.h"
 #include "cli/sync/dir_sync.h"
 #include "hearsay/rollouts.h"
-#include "services/rollout/follower.h"
+#include "services/rollout/agent_contact.h"
 
 namespace hearsay::cli {
 
-// Steps and heartbeats share one deadline, because the agent may end during a command and stay away after it.
-class AgentContact {
+// The contact with the agent, for the thread that takes steps and the one that sends heartbeats.
+class SharedContact {
  public:
   void note(const auto& answer) {
-    if (answer || !services::rollout::is_sign_of_absence(answer.error())) answered_at_ = Clock::now();
+    const std::scoped_lock lock(mutex_);
+    answer ? contact_.on_answer(now()) : contact_.on_error(now(), answer.error());
   }
-  Duration unanswered_for() const { return Clock::now() - answered_at_.load(); }
+  Duration unanswered_for() const;
+  bool is_lost() const;
 
  private:
-  using Clock = std::chrono::steady_clock;
-  std::atomic<Clock::time_point> answered_at_{Clock::now()};
+  static Time now();
+
+  mutable std::mutex mutex_;
+  services::rollout::AgentContact contact_{now()};
 };
 
 class SyncHeartbeat {
@@ -31,7 +34,7 @@ class SyncHeartbeat {
   // In a trial, the others give the turn away if the agent stays away. So the commands of `sync` are then ended.
   enum class Work : std::uint8_t { lasting, trial };
   // `step` has the sync's settings, and its latest memory.
-  SyncHeartbeat(const ApiClient& client, AgentContact& contact, const StepRollout& step, DirSync& sync,
+  SyncHeartbeat(const ApiClient& client, SharedContact& contact, const StepRollout& step, DirSync& sync,
                 Work work = Work::lasting);
   ~SyncHeartbeat();
   SyncHeartbeat(const SyncHeartbeat&) = delete;
@@ -43,7 +46,7 @@ class SyncHeartbeat {
  private:
   bool notice_lost_agent();
 
-  AgentContact& contact_;
+  SharedContact& contact_;
   DirSync& sync_;
   bool has_lost_agent_ = false;
   std::promise<void> end_;

@@ -10,6 +10,7 @@
 #include "cli/sync/heartbeat.h"
 #include "runtime/disk/file.h"
 #include "runtime/net/clock.h"
+#include "services/rollout/follower.h"
 #include "services/rollout/records.h"
 
 namespace hearsay::cli {
@@ -30,7 +31,7 @@ Result<Files> values_of_version(const ApiClient& client, const StagedSource& sou
 
 class SyncedMachine final : public services::rollout::Machine {
  public:
-  SyncedMachine(const ApiClient& client, AgentContact& contact, const StagedSource& source, DirSync& sync,
+  SyncedMachine(const ApiClient& client, SharedContact& contact, const StagedSource& source, DirSync& sync,
                 const console::Interrupts& interrupts, StepRollout first, bool has_good_version)
       : client_(client),
         contact_(contact),
@@ -135,7 +136,7 @@ class SyncedMachine final : public services::rollout::Machine {
   }
 
   const ApiClient& client_;
-  AgentContact& contact_;
+  SharedContact& contact_;
   const StagedSource& source_;
   DirSync& sync_;
   const console::Interrupts& interrupts_;
@@ -258,7 +259,7 @@ int take_part(const SyncOptions& options, StepRollout first, const StagedSource&
   const bool has_run_before = !memory.stages.empty() && !memory.awaits_sync;
   if (!has_run_before || memory.is_unproven) sync.distrust_present();
 
-  AgentContact contact;
+  SharedContact contact;
   // It may continue a turn that an earlier process has prepared.
   SyncedMachine machine(*client, contact, source, sync, interrupts, first,
                         memory.fallback == services::rollout::kEmptyVersion);

@@ -22,11 +22,6 @@ bool may_be_taken_back(const RolloutTask& task) {
 
 }  // namespace
 
-bool is_sign_of_absence(const Error& error) {
-  if (error.is_forbidden) return false;
-  return error.code == Errc::unreachable || error.code == Errc::timed_out || error.code == Errc::wrong_state;
-}
-
 bool needs_agent(const RolloutTask& task) { return task.is_trial || is_first_turn(task); }
 
 BootCourse boot_course(const std::string& memory, const std::string& prefix, const std::string& good) {

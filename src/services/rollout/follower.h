@@ -64,10 +64,6 @@ std::string memory_after_going_back(const std::string& memory);
 // The memory of a machine after a boot script has fetched the last good version.
 std::string memory_after_fetch(const std::string& memory, const std::string& prefix, const std::string& version);
 
-// Whether a step or a heartbeat with this error leaves a trial unwatched. An agent that is leaving refuses them for
-// some seconds, while the others are already counting. A barred member keeps its turn until it has gone back, and
-// an agent of release 0.4 takes every heartbeat for a mistake.
-bool is_sign_of_absence(const Error& error);
 // Whether the commands of this task must be ended if its agent stays away.
 bool needs_agent(const RolloutTask& task);
 

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "services/rollout/facts.h"
-
 namespace hearsay::sim {
 
 StepRollout RolledSync::settings() const {
@@ -27,7 +25,7 @@ void RolledSync::start_process() {
   follower_.emplace(machine_, settings());
   task_.reset();
   agent_ = Agent::answers;
-  answered_at_ = now();
+  contact_ = services::rollout::AgentContact(now());
   step();
 }
 
@@ -101,7 +99,7 @@ void RolledSync::end_boot_script() {
 }
 
 void RolledSync::note_answer(const CommandDone& done) {
-  if (!done.error || !services::rollout::is_sign_of_absence(*done.error)) answered_at_ = now();
+  done.error ? contact_.on_error(now(), *done.error) : contact_.on_answer(now());
 }
 
 void RolledSync::send_heartbeat() {
@@ -117,7 +115,7 @@ void RolledSync::send_heartbeat() {
 
 void RolledSync::maybe_end_unwatched_command() {
   const bool is_trial = machine_.owes_result() && services::rollout::needs_agent(task_.value());
-  if (!is_trial || unanswered_for() < services::rollout::kStepMax) return;
+  if (!is_trial || !contact_.is_lost(now())) return;
   machine_.end_command();
   follower_->on_lost_agent(now());
 }
@@ -126,7 +124,7 @@ void RolledSync::decide_without_answer(const std::function<void()>& decide) {
   const std::string version = machine_.directory.present;
   decide();
   if (agent_ == Agent::answers) return;
-  const bool must_keep_it = !machine_.has_fallback() && unanswered_for() >= services::rollout::kStepMax;
+  const bool must_keep_it = !machine_.has_fallback() && contact_.is_lost(now());
   if (machine_.directory.present != version || must_keep_it) promises_.on_unwatched_turn_over(place_, version);
 }
 

@@ -5,6 +5,7 @@
 #include <functional>
 #include <optional>
 
+#include "services/rollout/agent_contact.h"
 #include "sim/features/rolled_machine.h"
 
 namespace hearsay::sim {
@@ -47,7 +48,7 @@ class RolledSync {
   };
   using Silence = services::rollout::Follower::Silence;
   Time now() const { return agents_.cluster().now(place_).steady + clock_lead_; }
-  Duration unanswered_for() const { return now() - answered_at_; }
+  Duration unanswered_for() const { return contact_.unanswered_for(now()); }
   StepRollout settings() const;
   void start_process();
   void step();
@@ -73,7 +74,7 @@ class RolledSync {
   std::optional<RolloutTask> task_;  // the last one
   Agent agent_ = Agent::answers;
   bool is_barred_ = false;
-  Time answered_at_{};
+  services::rollout::AgentContact contact_;
   Duration away_since_{};  // its agent, by the cluster's clock
   // A node's steady clock begins again with each start, but that of a machine does not.
   Duration clock_lead_{};
