@@ -92,7 +92,11 @@ struct Participant {
   bool is_silent() const { return presence == Presence::down || presence == Presence::removed; }
   // A node that has started since a member went down never gets that member's report.
   bool is_known() const { return !report.prefix.empty(); }
-  bool has_departed() const { return presence == Presence::departed || (!is_known() && end); }
+  bool has_departed() const { return presence == Presence::departed || has_ended_unseen(); }
+  // Without its report, this node cannot tell whether the member had begun, so it gives it the time to go back.
+  bool has_ended_unseen() const { return !is_known() && end; }
+  bool may_be_going_back_unseen() const { return has_ended_unseen() && end->ago < kAbsentWait; }
+  bool has_departed_unseen() const { return has_ended_unseen() && !may_be_going_back_unseen(); }
   std::uint32_t stage_in(const std::string& trial) const { return report.stage_in(trial); }
   Phase phase_in(const std::string& trial) const { return report.trial == trial ? report.phase : Phase::waiting; }
 };

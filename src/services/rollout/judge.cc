@@ -235,8 +235,7 @@ class Judge {
     if (is_late_ || (queue_.passed > 0 && queue_.is_in_last_stage())) return "";
     for (const auto& [name, member] : facts_.members) {
       // Without a report, the end of one that the plan has as absent shows that it has been running elsewhere.
-      const bool has_just_ended_unseen = !member.is_known() && member.end && member.end->ago < kAbsentWait;
-      const bool may_have_begun = has_just_ended_unseen && run_.plan.value().absent.contains(name);
+      const bool may_have_begun = member.may_be_going_back_unseen() && run_.plan.value().absent.contains(name);
       if (!may_have_begun && !member.is_going_back_from(trial_)) continue;
       if (!judged_.is_skipped(name) && !std::ranges::contains(queue_.order, name)) return name;
     }

@@ -112,12 +112,17 @@ class Revision {
       const Participant& member = facts_.member(name);
       note_lost_place(name);
       // Without those that have passed, the rollout may return to the first stage.
-      if (member.report.passed == plan_.version || place < queue_.passed || has_departed_unseen(name))
+      if (member.report.passed == plan_.version || place < queue_.passed || member.has_departed_unseen())
         invited =
             std::max(invited, places_once_open(std::max(queue_.ever_passed(), passed_without_place_ + place + 1)));
       if (place < invited) ++invited_dropped;
     }
     plan_.invited = static_cast<std::uint32_t>(invited - invited_dropped);
+    // One that has passed may be the only member that has reported them.
+    const auto has_passed = [this](const std::string& name) {
+      return has_ever_passed(facts_.member(name), facts_.present);
+    };
+    if (std::ranges::any_of(dropped, has_passed)) plan_.all_groups = all_group_names(facts_);
     if (is_setback()) ++plan_.setbacks;
     if (!dropped.empty()) plan_.largest_stage = static_cast<std::uint32_t>(largest_stage_reached(facts_, queue_));
     std::erase_if(plan_.order, [&](const std::string& name) { return dropped.contains(name); });
@@ -138,7 +143,6 @@ class Revision {
     if (has_ended_in_order(member)) plan_.last_ended_start = member.report.first_start();
     if (has_ever_passed(member, facts_.present)) {
       plan_.passed_earlier.insert(name);
-      plan_.all_groups = all_group_names(facts_);
       return queue_.groups.note_pass(member, plan_);
     }
     queue_.groups.note_absence(member, plan_.ended_unhealthy.contains(name), plan_);
@@ -183,12 +187,6 @@ class Revision {
     }
   }
 
-  // Without its report, this node cannot tell whether the member had begun, so it gives it the time to go back.
-  bool has_departed_unseen(const std::string& name) const {
-    const Participant& member = facts_.member(name);
-    return !member.is_known() && member.end && member.end->ago >= kAbsentWait;
-  }
-
   bool maybe_drop(std::size_t place) {
     const std::string& name = queue_.order[place];
     const Participant& member = facts_.member(name);
@@ -199,7 +197,7 @@ class Revision {
       // its word that it has begun may still be on the way.
       const bool is_just_barred = member.is_barred && place < queue_.open() && member.absent_for < kAbsentWait;
       const bool may_have_begun_unseen =
-          !member.is_known() && member.absent_for < kAbsentWait && !has_departed_unseen(name);
+          !member.is_known() && member.absent_for < kAbsentWait && !member.has_departed_unseen();
       if (member.is_going_back_from(trial_) || is_just_barred || may_have_begun_unseen) return false;
       const bool is_unfinished = has_begun(phase) && phase != Phase::passed;
       // An announcement harms no machine, and a member that is only barred keeps running.
@@ -211,7 +209,7 @@ class Revision {
     if (phase != Phase::waiting) return false;
     const bool is_excluded = member.report.excluded == plan_.version;
     if (is_excluded && plan_.excluded.size() < kStartsNotedMax) plan_.excluded[name] = member.report.started;
-    if (is_excluded || has_departed_unseen(name)) {
+    if (is_excluded || member.has_departed_unseen()) {
       plan_.gone.insert(name);
       return true;
     }
@@ -353,7 +351,7 @@ class Revision {
       const bool is_replaced = may_remove_replaced && member.is_replaced && member.presence == Presence::down;
       if ((member.presence == Presence::removed || is_replaced) && plan_.absent.erase(name) > 0)
         plan_.removed.insert(name);
-      const bool has_departed = member.presence == Presence::departed || has_departed_unseen(name);
+      const bool has_departed = member.presence == Presence::departed || member.has_departed_unseen();
       if (has_departed && plan_.absent.erase(name) > 0) plan_.gone.insert(name);
     }
   }

@@ -33,10 +33,9 @@ struct Queue {
   // Enough are up. Of two equal halves, that is only the one with the version's writer.
   bool has_share = false;
   // Those of `counted` that were there all along: for late members those that the version's plan has, and before
-  // the first stage those that have not restarted since the plan was made (nor joined, if any has, or if one
-  // with a place is silent). They need the
-  // share among themselves as well, because members that return on one side of a partition no longer count on the
-  // other. If there are none, the members that the version is not for stand in for them.
+  // the first stage those that have not restarted since the plan was made (nor joined, if any has, or if one with a
+  // place is silent). They need the share among themselves as well, because members that return on one side of a
+  // partition no longer count on the other. If there are none, the members that the version is not for stand in.
   std::vector<std::string> steady{};
   // Before the first stage: those of `counted` that have not joined since the plan was made. New machines must not
   // outvote the ones that are up, because those may be confirming another edition of the plan.

@@ -119,7 +119,8 @@ void Rollouts::maybe_continue_trial(Context& context, const StepRollout& heartbe
 std::optional<Error> Rollouts::error_of_unwatched_step(const StepRollout& step) const {
   const Session& session = sessions_.at(step.prefix);
   const Facts& facts = trackers_.at(report_key(step.prefix)).facts();
-  if (life_ != Life::running && session.must_refuse_while_ending(step, facts)) return error_of_ending_in_trial();
+  // The others count from the beginning of a leave or a shutdown, however long that takes.
+  if (life_ != Life::running && session.would_prolong_turn(step, facts)) return error_of_ending_in_trial();
   if (session.must_refuse(step, facts)) return error_of_unwatched_trial();
   return std::nullopt;
 }

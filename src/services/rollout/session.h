@@ -40,13 +40,12 @@ class Session {
   bool is_going_back() const { return is_going_back_; }
   bool has_failed_while_barred() const { return is_barred_ && report_.phase == Phase::failed; }
   // A program goes back 10 s after the last answer, which is before the others give its turn away. So an agent that
-  // they cannot watch must not answer.
-  bool must_refuse(const StepRollout& step, const Facts& facts) const {
-    return must_refuse_while_ending(step, facts) && !facts.knows_fleet;
-  }
-  // The others count from the beginning of a leave or a shutdown, however long that takes.
-  bool must_refuse_while_ending(const StepRollout& step, const Facts& facts) const {
+  // they cannot watch must not answer such a step.
+  bool would_prolong_turn(const StepRollout& step, const Facts& facts) const {
     return (step.is_heartbeat || goes_back_by_itself(step)) && holds_turn(facts);
+  }
+  bool must_refuse(const StepRollout& step, const Facts& facts) const {
+    return would_prolong_turn(step, facts) && !facts.knows_fleet;
   }
   // Whether others may continue without this member on its mere word that it ends. They may lack its report.
   bool can_vouch_for_end(const Facts& facts) const;
