@@ -25,6 +25,7 @@ void RolledSync::start_process() {
   follower_.emplace(machine_, settings());
   task_.reset();
   agent_ = Agent::answers;
+  has_agent_handed_over_ = false;
   contact_ = services::rollout::AgentContact(now());
   step();
 }
@@ -72,6 +73,7 @@ void RolledSync::on_answer(const CommandDone& done, bool is_broken) {
     decide_without_answer([&] { follower_->on_no_answer(now(), why, unanswered_for(), is_broken); });
   } else {
     if (agent_ == Agent::returned) agent_ = Agent::answers;
+    if (agent_ == Agent::answers) has_agent_handed_over_ = false;
     task_ = answer_in<StepRollout>(done.answer);
     promises_.on_told_good(place_, task_->good);
     static_cast<void>(follower_->on_task(now(), *task_));  // it tries again with the next step
@@ -123,17 +125,23 @@ void RolledSync::maybe_end_unwatched_command() {
 void RolledSync::decide_without_answer(const std::function<void()>& decide) {
   const std::string version = machine_.directory.present;
   decide();
-  if (agent_ == Agent::answers) return;
+  // A crash of the agent may be due to the version, so it frees no place in the stage.
+  if (agent_ == Agent::answers || !has_agent_handed_over_) return;
   const bool must_keep_it = !machine_.has_fallback() && contact_.is_lost(now());
   if (machine_.directory.present != version || must_keep_it) promises_.on_unwatched_turn_over(place_, version);
 }
 
 void RolledSync::on_agent_ending() {
+  has_agent_handed_over_ = true;
+  note_absence();
+}
+
+void RolledSync::note_absence() {
   if (std::exchange(agent_, Agent::away) != Agent::away) away_since_ = agents_.cluster().elapsed();
 }
 
 void RolledSync::on_agent_ended() {
-  on_agent_ending();
+  note_absence();
   agent_ended_at_ = now();
   agent_ended_after_ = agents_.cluster().elapsed();
   promises_.on_unwatched(place_);

@@ -58,6 +58,7 @@ class RolledSync {
   bool has_fetched() const;
   void end_boot_script();
   void note_answer(const CommandDone& done);
+  void note_absence();
   void send_heartbeat();
   void maybe_end_unwatched_command();
   // Calls `decide`, and tells the promises if that ends a turn which nobody has watched since the agent's end.
@@ -73,6 +74,7 @@ class RolledSync {
   bool is_shutting_down_ = false;
   std::optional<RolloutTask> task_;  // the last one
   Agent agent_ = Agent::answers;
+  bool has_agent_handed_over_ = false;  // since its last task
   bool is_barred_ = false;
   services::rollout::AgentContact contact_;
   Duration away_since_{};  // its agent, by the cluster's clock
