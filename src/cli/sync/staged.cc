@@ -52,7 +52,9 @@ class SyncedMachine final : public services::rollout::Machine {
   Readiness prepare(const std::string& version, const RolloutTask& task) override {
     has_good_version_ = !task.good.empty();
     if (!source_.readiness) return {};
-    const std::pair basis(task.good, task.untried_groups);
+    const auto own = client_.call(api::kGetTags);
+    if (!own) return {"it is waiting for " + own.error().cause};
+    const Basis basis{task.good, task.untried_groups, own->tags};
     if (version == ready_ && basis == basis_of_last_) return last_;
     // The cause has numbers that change all the time, and each new text is gossiped.
     const auto now = std::chrono::steady_clock::now();
@@ -73,10 +75,7 @@ class SyncedMachine final : public services::rollout::Machine {
     if (!own || compared_ == std::pair(version, own->tags)) return false;
     const auto values = values_of_version(client_, source_, version);
     if (!values) return false;
-    if (source_.lacks_part(*values, own->tags)) {
-      ready_.clear();
-      return true;
-    }
+    if (source_.lacks_part(*values, own->tags)) return true;
     compared_ = {version, own->tags};
     files_ = source_.find_files(*values);
     return false;
@@ -127,6 +126,13 @@ class SyncedMachine final : public services::rollout::Machine {
 
  private:
   using Work = SyncHeartbeat::Work;
+  // What the readiness for a version depends on.
+  struct Basis {
+    std::string good{};
+    std::vector<std::string> untried_groups{};
+    Tags tags{};
+    bool operator==(const Basis&) const = default;
+  };
 
   // Templates that have passed their stages only lack something, such as a service that is still to be registered.
   bool is_to_blame(const std::string& version, const Error& error) const {
@@ -147,7 +153,7 @@ class SyncedMachine final : public services::rollout::Machine {
   std::optional<RolloutFiles> files_;
   bool has_good_version_;
   Readiness last_;
-  std::pair<std::string, std::vector<std::string>> basis_of_last_;  // the good version, and its untried groups
+  Basis basis_of_last_;
   std::chrono::steady_clock::time_point looked_at_{};
 };
 

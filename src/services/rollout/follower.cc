@@ -154,16 +154,49 @@ Result<bool> Follower::on_task(Time now, const RolloutTask& task) {
   return false;
 }
 
-// With other tags, the same version can mean other files. The member then becomes a late one.
+// With other tags, the same version can mean other files. A task for the version that the member goes back to would
+// then bring them in, and nothing would take them back.
+bool Follower::needs_turn_for_new_part(const RolloutTask& task, const Report& report) {
+  const bool is_turn_with_way_back = needs_agent(task) && task.version != task.fallback;
+  if (is_turn_with_way_back || task.version != task.good) return false;
+  const bool is_taking_first_files = report.is_new && report.phase == Phase::applying;
+  if (has_applied_any(task, report) && !is_taking_first_files) return machine_.lacks_part_of(task.version);
+  // A new machine needs no turn for files that have passed elsewhere.
+  if (task.untried_groups.empty() || !machine_.lacks_part_of(task.version)) return false;
+  const auto is_untried = [&](const std::string& group) {
+    return std::ranges::contains(task.untried_groups, group);
+  };
+  return std::ranges::any_of(machine_.prepare(task.version, task).groups, is_untried);
+}
+
+bool Follower::has_applied_any(const RolloutTask& task, const Report& report) const {
+  return machine_.has_fallback() || held_ == task.version || (machine_.has_files() && report.tried == task.version);
+}
+
+// The member becomes a late one, whose fallback is the files that it has.
 bool Follower::maybe_ask_for_turn(const RolloutTask& task) {
-  const bool has_applied_any = machine_.has_fallback() || held_ == task.version;
-  if (task.is_trial || task.version != task.good || !has_applied_any) return false;
   Report report = decode<Report>(task.memory);
-  if (report.phase != Phase::waiting || !machine_.lacks_part_of(task.version)) return false;
-  held_ = report.has = report.fallback = kPartialVersion;
-  report.tried = report.passed = report.excluded = step_.done = "";
+  // In a soak it applies nothing, and after a failure it gets no turn.
+  const bool can_ask =
+      report.phase == Phase::waiting || report.phase == Phase::announced || report.phase == Phase::applying;
+  if (!can_ask || !needs_turn_for_new_part(task, report)) return false;
+  const bool is_new_machine = !machine_.has_files() && !has_applied_any(task, report);
+  if (machine_.has_files() && !machine_.has_fallback()) machine_.keep_as_fallback();
+  apply_event(report, Event::withdrawal);
+  report.has = report.fallback = is_new_machine ? kEmptyVersion : kPartialVersion;
+  held_ = is_new_machine ? "" : kPartialVersion;
+  report.tried = report.passed = report.excluded = step_.done = step_.fault = on_trial_ = "";
   report.is_edited = true;
   save(encode(report));
+  return true;
+}
+
+// It asks for that turn when the halt is over. Returns whether it has done the task.
+bool Follower::stay_without_new_part(Time now, const RolloutTask& task) {
+  if (!machine_.has_files()) return false;
+  maybe_keep_failed_files(task);
+  own_copy_task_ = task.id;
+  return_to_own_copy(now, task);
   return true;
 }
 
@@ -172,6 +205,9 @@ Result<bool> Follower::perform(Time now, const RolloutTask& task) {
     return_to_own_copy(now, task);
     return true;
   }
+  const Report report = decode<Report>(task.memory);
+  if (report.phase == Phase::failed && needs_turn_for_new_part(task, report))
+    return stay_without_new_part(now, task);
   if (task.is_trial && !save_error_.empty()) {
     step_.done = task.id;
     step_.fault = save_error_;
@@ -205,8 +241,8 @@ Result<bool> Follower::perform(Time now, const RolloutTask& task) {
   if (is_finished && step_.fault.empty()) held_ = task.version;
   maybe_keep(task);
   // It has needed no turn after all, so like any new machine it keeps its first files even if they fail.
-  const bool has_got_first_files = *applied == Machine::Applied::changed && task.version == task.fallback &&
-                                   decode<Report>(task.memory).is_unproven;
+  const bool has_got_first_files =
+      *applied == Machine::Applied::changed && task.version == task.fallback && report.is_unproven;
   if (has_got_first_files && machine_.has_fallback()) machine_.keep_as_fallback();
   return true;
 }
@@ -252,7 +288,8 @@ void Follower::on_no_answer(Time now, Silence why, Duration waited, bool is_unhe
   }
   if (report.phase != Phase::failed && now - silent_since_ < kStepMax) return;
   if (report.phase != Phase::failed)
-    machine_.log("its agent has given no task for 10s, so nobody watches the version");
+    machine_.log(why == Silence::refused ? "its agent has refused its steps for 10s, so it leaves its turn"
+                                         : "its agent has given no task for 10s, so nobody watches the version");
   why == Silence::refused ? withdraw_from_trial(report) : interrupt_trial(report);
   if (why == Silence::refused) report.has_turned_unhealthy = is_unhealthy;  // its agent forgets that in a restart
   report.has.clear();

@@ -12,6 +12,8 @@
 
 namespace hearsay::services::rollout {
 
+struct Report;
+
 class Machine {
  public:
   virtual ~Machine() = default;
@@ -99,7 +101,10 @@ class Follower {
   void log_news(const std::string& memory);
   void maybe_keep(const RolloutTask& task);
   void maybe_keep_failed_files(const RolloutTask& task);
+  bool needs_turn_for_new_part(const RolloutTask& task, const Report& report);
+  bool has_applied_any(const RolloutTask& task, const Report& report) const;
   bool maybe_ask_for_turn(const RolloutTask& task);
+  bool stay_without_new_part(Time now, const RolloutTask& task);
   Result<bool> perform(Time now, const RolloutTask& task);
   Result<bool> fail_to_begin(Time now, const Error& error);
   void return_to_own_copy(Time now, const RolloutTask& task);

@@ -27,6 +27,28 @@ TEST_F(BootingMachine, tries_the_next_version_when_its_time_is_over) {
   EXPECT_EQ(machine.applied["new"], 1);
 }
 
+TEST_F(BootingMachine, takes_a_tried_file_of_a_new_tag_with_its_next_try) {
+  run(5);
+  machine.has_new_tag = true;
+  const int tries = machine.applied["old"];
+  run(10);
+  EXPECT_GT(machine.applied["old"], tries);
+  EXPECT_EQ(own().fallback, "old");
+}
+
+TEST_F(BootingMachine, waits_for_a_turn_if_the_file_of_a_new_tag_is_untried) {
+  facts.untried_groups = {"db"};
+  run(5);
+  machine.has_new_tag = true;
+  machine.readiness = {.groups = {"db"}, .all_groups = {"db"}};
+  const int tries = machine.applied["old"];
+  ASSERT_GT(tries, 0);
+  run(2);
+  EXPECT_EQ(own().fallback, kPartialVersion);
+  EXPECT_EQ(machine.fallback, "old");
+  EXPECT_EQ(machine.applied["old"], tries);
+}
+
 // Member a is new, and its boot script has got a turn with a change that is untried.
 class BootScriptInTurn : public RolloutSession {
  protected:

@@ -22,6 +22,7 @@ struct RecordingMachine final : Machine {
     present = version;
     return version == same_files ? Applied::unchanged : Applied::changed;
   }
+  bool lacks_part_of(const std::string& /*version*/) override { return has_new_tag; }
   void maybe_retry() override {}
   std::string error() const override { return failure; }
   bool has_fallback() const override { return !fallback.empty(); }
@@ -37,6 +38,7 @@ struct RecordingMachine final : Machine {
   std::string same_files;   // a version whose changes are for other members
   std::map<std::string, int> applied;
   bool is_full = false;
+  bool has_new_tag = false;
 };
 
 class RolloutSession : public RolloutFleet {
