@@ -123,11 +123,11 @@ class Member:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description="Gets the settings under PREFIX in stages.")
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("prefix")
     parser.add_argument("file", type=Path)
-    parser.add_argument("--stages", default="1,10%,50%")
-    parser.add_argument("--soak-ms", type=int, default=30_000)
+    parser.add_argument("--stages", default="1,10%,50%", help="default: %(default)s")
+    parser.add_argument("--soak-ms", type=int, default=30_000, help="default: %(default)s")
     given = parser.parse_args()
     must_end = threading.Event()
     for number in (signal.SIGINT, signal.SIGTERM):
