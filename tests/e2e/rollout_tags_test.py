@@ -1,4 +1,4 @@
-"""Members that get a tag at an awkward moment. With it, the same version has a further file, which needs a turn."""
+"""Members that get or lose a tag at an awkward moment. With other tags, the same version has other files."""
 import time
 
 import pytest
@@ -132,3 +132,33 @@ def test_members_that_get_the_tag_while_they_wait_have_a_first_stage_of_their_ow
     others = [one for one in agents if one is not first]
     tag(others)
     expect_one_turn(first, others)
+
+
+def expect_file_to_stay_untried(fleet, n1, untagged):
+    def has_passed():
+        return any(row["name"] == untagged.name and row["state"] == "passed" for row in rollout(n1)["members"])
+
+    wait_until("it has passed without the file", lambda: has_passed() and site_of(untagged) == "2" and not have_file([untagged]))
+    time.sleep(2)
+    assert rollout(n1).get("untried_groups")
+    machines = [fleet.add("--tag", "role=db") for _ in range(2)]
+    for one in machines:
+        start_sync(fleet, one)
+    expect_one_turn(n1, machines)
+
+
+@pytest.mark.parametrize("moment", ["after its boot script", "between two tries"])
+def test_a_machine_that_loses_its_tag_in_its_turn_does_not_pass_for_the_group(fleet, tmp_path, moment):
+    (n1,) = start_fleet(fleet, tmp_path, 1)
+    pass_with_bad_untried_file(n1, tmp_path)
+    one = fleet.add("--tag", "role=db")
+    if moment == "after its boot script":
+        run(one, "wait")
+        run(one, f"file sync {one.home}/web --prefix web/ --once --last-good")
+        one.put_tags({})
+        start_sync(fleet, one)
+    else:
+        start_sync(fleet, one)
+        wait_until("its command has failed", lambda: have_run_it([one]))
+        one.put_tags({})
+    expect_file_to_stay_untried(fleet, n1, one)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "services/rollout/groups.h"
 #include "services/rollout/session.h"
 
 namespace hearsay::services::rollout {
@@ -200,6 +201,26 @@ bool Follower::stay_without_new_part(Time now, const RolloutTask& task) {
   return true;
 }
 
+// Its tags may have changed since it got the turn: before a retry, or between a boot script and the sync. It would
+// then pass for a group whose change it lacks, or get a change whose group has given it no turn.
+bool Follower::has_changed_groups(const RolloutTask& task, const Report& report) {
+  if (report.is_new || report.format < kReportFormat) return false;  // such reports name no groups
+  const Machine::Readiness readiness = machine_.prepare(task.version, task);
+  return std::ranges::any_of(readiness.all_groups, [&](const std::string& name) {
+    return std::ranges::contains(readiness.groups, name) != report.groups.contains(group_id(task.version, name));
+  });
+}
+
+void Follower::give_up_turn(Report report) {
+  machine_.log("its tags have changed, so it gives up its turn for version " + report.tried);
+  interrupt_trial(report);
+  report.has.clear();
+  report.is_edited = true;
+  save(encode(report));
+  leave_trial();
+  step_.done = step_.fault = "";
+}
+
 Result<bool> Follower::perform(Time now, const RolloutTask& task) {
   if (task.is_own_copy) {
     return_to_own_copy(now, task);
@@ -208,6 +229,10 @@ Result<bool> Follower::perform(Time now, const RolloutTask& task) {
   const Report report = decode<Report>(task.memory);
   if (report.phase == Phase::failed && needs_turn_for_new_part(task, report))
     return stay_without_new_part(now, task);
+  if (needs_agent(task) && has_changed_groups(task, report)) {
+    give_up_turn(report);
+    return true;
+  }
   if (task.is_trial && !save_error_.empty()) {
     step_.done = task.id;
     step_.fault = save_error_;

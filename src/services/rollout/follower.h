@@ -105,6 +105,8 @@ class Follower {
   bool has_applied_any(const RolloutTask& task, const Report& report) const;
   bool maybe_ask_for_turn(const RolloutTask& task);
   bool stay_without_new_part(Time now, const RolloutTask& task);
+  bool has_changed_groups(const RolloutTask& task, const Report& report);
+  void give_up_turn(Report report);
   Result<bool> perform(Time now, const RolloutTask& task);
   Result<bool> fail_to_begin(Time now, const Error& error);
   void return_to_own_copy(Time now, const RolloutTask& task);

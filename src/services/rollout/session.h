@@ -113,6 +113,7 @@ class Session {
   // REQUIRES: there is a last good version.
   void maybe_take_first_files(const Input& in);
   bool needs_no_turn(const Input& in) const;
+  void forget_lost_groups(const Input& in);
   bool awaits_own_groups(const Input& in) const;
   void wait_without_files();
   bool has_only_failed_files(const Input& in) const;

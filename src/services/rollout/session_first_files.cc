@@ -3,6 +3,7 @@
 // (untried_groups.h).
 #include <algorithm>
 
+#include "services/rollout/groups.h"
 #include "services/rollout/session.h"
 
 namespace hearsay::services::rollout {
@@ -23,6 +24,7 @@ void Session::maybe_take_first_files(const Input& in) {
   const bool is_idle = report_.phase == Phase::waiting || report_.phase == Phase::announced;
   if (!has_no_files() || !is_idle || !report_.passed.empty()) return;
   if (needs_no_turn(in)) {
+    forget_lost_groups(in);
     move(in, Event::withdrawal);
     take_first_files(in);
   } else if (report_.fallback.empty() && in.is_prepared_for(in.facts.good.version)) {
@@ -40,6 +42,14 @@ bool Session::needs_no_turn(const Input& in) const {
   const bool has_found_groups = step.not_ready.empty() || !step.all_groups.empty();
   return in.is_prepared_for(facts.good.version) && has_found_groups &&
          std::ranges::none_of(step.groups, is_untried);
+}
+
+// It may have lost a tag while it waited. Its pass would then count for a change that it does not get.
+void Session::forget_lost_groups(const Input& in) {
+  const std::string& good = in.facts.good.version;
+  if (!in.is_prepared_for(good)) return;
+  const std::set<std::string> own = group_ids(good, in.step.groups);
+  std::erase_if(report_.groups, [&](const std::string& id) { return id.starts_with(good) && !own.contains(id); });
 }
 
 // Its program has yet to say whether it is in an untried group.

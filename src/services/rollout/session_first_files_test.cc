@@ -76,6 +76,29 @@ TEST_F(BootScriptInTurn, halts_the_change_if_no_sync_follows_in_the_time_of_a_ta
             "a: its boot script has fetched the version, but no sync with --stages has followed");
 }
 
+TEST_F(BootScriptInTurn, gives_up_its_turn_if_it_has_lost_its_tag) {
+  machine.readiness.groups.clear();
+  restart_sync();
+  run(60);
+  EXPECT_EQ(own().passed, "new");
+  EXPECT_TRUE(own().groups.empty());
+}
+
+TEST_F(RolloutSession, a_new_machine_that_loses_its_tag_while_it_waits_does_not_pass_for_the_group) {
+  finish("bcdef");
+  facts.untried_groups = {"db"};
+  machine = {};
+  machine.readiness = {.waits_for = "the file", .groups = {"db"}, .all_groups = {"db"}};
+  machine.present.clear();
+  reboot();
+  run(5);
+  ASSERT_FALSE(own().groups.empty());
+  machine.readiness = {.all_groups = {"db"}};
+  run(60);
+  EXPECT_EQ(own().passed, "new");
+  EXPECT_TRUE(own().groups.empty());
+}
+
 // Member a is the only one, and "new" was there before its sync.
 class FirstVersion : public RolloutSession {
  protected:

@@ -208,6 +208,19 @@ TEST_F(RolloutSession, a_third_shutdown_is_a_failure_only_if_the_machine_stays_u
   EXPECT_EQ(own().phase, Phase::failed);
 }
 
+TEST_F(RolloutSession, a_pass_does_not_count_for_a_group_that_the_member_has_entered_since) {
+  run(40);
+  sync->last_step();
+  sync->finish();
+  machine.readiness = {.groups = {"db"}, .all_groups = {"db"}};
+  reboot();
+  run(3);
+  ASSERT_FALSE(own().groups.empty());
+  EXPECT_EQ(own().passed, "");
+  run(40);
+  EXPECT_EQ(own().passed, "new");
+}
+
 TEST_F(RolloutSession, a_shutdown_keeps_a_version_that_has_passed_but_not_one_that_soaks_again) {
   const auto shut_down = [this] {
     sync->last_step();

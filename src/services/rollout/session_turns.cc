@@ -1,4 +1,5 @@
 // The part of a session that finds the events which follow from the verdicts: turns, halts and new versions.
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -136,9 +137,12 @@ void Session::note_groups(const Input& in, const Run& run) {
   const StepRollout& step = in.step;
   const bool is_late = &run == &in.facts.good;
   const std::string& other = (is_late ? in.facts.present : in.facts.good).version;
+  const std::set<std::string> own = group_ids(run.version, step.groups);
+  // It has got a tag since, so its pass says nothing about that group.
+  if (report_.passed == run.version && !std::ranges::includes(report_.groups, own)) report_.passed.clear();
   std::erase_if(report_.groups,
                 [&](const std::string& id) { return id.starts_with(run.version) || !id.starts_with(other + "."); });
-  report_.groups.merge(group_ids(run.version, step.groups));
+  report_.groups.insert_range(own);
   if (is_late) return;
   // Otherwise each version would cost a rumor more.
   const bool has_word_on_groups = !step.all_groups.empty() || (step.prepared && !in.facts.untried_groups.empty());
