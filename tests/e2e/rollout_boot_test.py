@@ -72,3 +72,19 @@ def test_a_return_to_the_last_good_values_succeeds_although_a_new_machine_is_unh
     said = run(n1, "kv put web/conf 2 --wait applied")
     assert "halted: n2: " in said and "2 members have this version" in said
     assert (has(n1), has(new)) == ("2", "2")
+
+
+def test_a_boot_script_waits_for_an_agent_that_has_not_got_the_keys_yet(fleet, capfd, tmp_path):
+    seed = fleet.add()
+    (tmp_path / "conf").write_text("1")
+    run(seed, f"file put {tmp_path}/conf --as web/conf")
+    fleet.sync(seed, kind="file")
+    fleet.settle()
+    seed.process.send_signal(signal.SIGSTOP)
+    new = fleet.add()
+    script = fleet.start(new, "file", "sync", new.home / "web", "--prefix", "web/", "--once", "--last-good")
+    try:
+        wait_until("it says why it waits", lambda: "hearsay file sync: " in capfd.readouterr().err, 20)
+    finally:
+        seed.process.send_signal(signal.SIGCONT)
+    assert script.wait(60) == 0 and has(new) == "1"

@@ -16,7 +16,7 @@ constexpr const char* kKeepsFiles =
     "the directory keeps its files; its sync with --stages takes new versions in its turn";
 
 struct LastGood {
-  Files values;
+  Files values{};
   bool needs_turn = false;  // this member is in an untried group
   std::string stages{};
   std::string version() const { return services::rollout::version_of({values.begin(), values.end()}); }
@@ -39,14 +39,19 @@ Result<LastGood> await_last_good(const ApiClient& client, const StagedSource& so
   do {
     const auto ready = client.call(api::kGetReadiness);
     const auto answer = ask_for_last_good(client, source);
-    if (!answer) return Failure(answer.error());
-    const Files values = files_of(*answer);
-    const std::vector<std::string>& untried = answer->untried_groups;
-    Readiness readiness = source.readiness ? source.readiness(values, values, untried) : Readiness{};
-    const bool needs_turn = std::ranges::find_first_of(readiness.groups, untried) != readiness.groups.end();
-    if (needs_turn) readiness = {};  // the rollout waits for the contents, or brings a newer version
+    const bool is_complete = ready && ready->incomplete.empty();
+    if (!answer && (is_complete || answer.error().code != Errc::not_found)) return Failure(answer.error());
+    LastGood good;
+    Readiness readiness{"the agent has not joined its cluster, or is still getting its keys", true};
+    if (answer) {
+      good = {.values = files_of(*answer), .stages = answer->stages};
+      const std::vector<std::string>& untried = answer->untried_groups;
+      readiness = source.readiness ? source.readiness(good.values, good.values, untried) : Readiness{};
+      good.needs_turn = std::ranges::find_first_of(readiness.groups, untried) != readiness.groups.end();
+      if (good.needs_turn) readiness = {};  // the rollout waits for the contents, or brings a newer version
+    }
     if (ready && !ready->incomplete.empty()) readiness = {ready->incomplete, true};
-    if (readiness.waits_for.empty()) return LastGood{values, needs_turn, answer->stages};
+    if (readiness.waits_for.empty()) return good;
     if (std::chrono::steady_clock::now() - began > (readiness.is_stuck ? kStuckMax : kDownloadMax))
       return fail(Errc::timed_out, readiness.waits_for, "try again later");
     if (told != readiness.waits_for) sync.print_message(readiness.waits_for);
