@@ -153,9 +153,17 @@ std::string rollout_result(const api::Rollout& rollout) {
   if (rollout.good.empty())
     return "the cluster has no good version; members go back only if they had files before\n";
   if (!is_taken_back(rollout)) return success_text(rollout);
-  const std::string have = counted(members_with_good(rollout).size(), "member has", "members have");
+  const auto have = [](const std::vector<std::string>& names) {
+    return counted(names.size(), "member has", "members have");
+  };
   if (is_after_stages(rollout))
-    return have + " this version\n" + remark("without it", members_lacking_good(rollout));
+    return have(members_with_good(rollout)) + " this version\n" +
+           remark("without it", members_lacking_good(rollout));
+  // One that has got a tag meanwhile is back with all the files that it had.
+  const auto back = members_with(rollout, [&](const auto& member) {
+    return !is_left_out(member) &&
+           (member.version == rollout.good || member.version == services::rollout::kPartialVersion);
+  });
   const auto spared = members_with(rollout, [&](const auto& member) {
     const bool comes_later = member.stage == 0 || member.stage > rollout.now.stage;
     return comes_later && !member.tried && !is_left_out(member);
@@ -166,7 +174,7 @@ std::string rollout_result(const api::Rollout& rollout) {
   const std::string later = has_later_stages && !spared.empty()
                                 ? "; " + std::to_string(spared.size()) + " of later stages did not get this one"
                                 : "";
-  return have + " the version before" + later + "\n" +
+  return have(back) + " the version before" + later + "\n" +
          (has_later_stages ? remark("these have had it, too, in a later stage or an earlier attempt", ahead) : "") +
          remark("not back yet", members_not_back(rollout));
 }

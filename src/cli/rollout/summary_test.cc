@@ -18,6 +18,17 @@ TEST(RolloutSummary,
   EXPECT_THAT(rollout_remarks(rollout), testing::EndsWith("to continue without it: hearsay rollout skip web/ b\n"));
 }
 
+TEST(RolloutSummary, a_member_that_has_got_a_tag_meanwhile_counts_as_back) {
+  api::Rollout rollout;
+  rollout.good = "1";
+  rollout.now.version = "2";
+  rollout.now.state = "halted";
+  rollout.members = {{.name = "a", .state = "failed"}, {.name = "b", .state = "waiting"}};
+  rollout.members[0].version = "partial";
+  rollout.members[1].version = "1";
+  EXPECT_EQ(rollout_result(rollout), "2 members have the version before\n");
+}
+
 TEST(RolloutSummary, an_agent_that_may_have_left_is_told_to_join_before_it_is_told_to_skip) {
   api::Rollout rollout;
   rollout.now.state = "blocked";
