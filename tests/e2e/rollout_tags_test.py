@@ -162,3 +162,13 @@ def test_a_machine_that_loses_its_tag_in_its_turn_does_not_pass_for_the_group(fl
         wait_until("its command has failed", lambda: have_run_it([one]))
         one.put_tags({})
     expect_file_to_stay_untried(fleet, n1, one)
+
+
+def test_a_wait_for_another_file_includes_a_member_that_has_got_the_tag_after_its_turn(fleet, tmp_path):
+    agents = start_fleet(fleet, tmp_path, 2, soak="4s")
+    put(agents[0], tmp_path, "good", "--as web/conf --tag role=db")
+    (tmp_path / "site").write_text("2")
+    wait = fleet.start(agents[0], "file", "put", tmp_path / "site", "--as", "web/site", "--wait", "applied")
+    wait_until("both have had their turn", lambda: [site_of(one) for one in agents] == ["2", "2"])
+    tag(agents)
+    assert wait.wait(90) == 0 and have_file(agents) == agents

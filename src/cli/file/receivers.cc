@@ -3,17 +3,12 @@
 #include <algorithm>
 
 #include "base/listed.h"
-#include "cli/client/waiting.h"
 #include "cli/rollout/summary.h"
 
 namespace hearsay::cli {
 namespace {
 
 bool is_running(const api::RolloutMember& member) { return !is_in_state(member, Rollout::MemberState::down); }
-
-bool has_tags_now(const TagsByMember& tags, const std::string& member, const Tags& wanted) {
-  return tags && tags->contains(member) && std::ranges::includes(tags->at(member), wanted);
-}
 
 Error error_of_unapplied(const api::FileInfo& file, const TagsByMember& tags) {
   std::vector<std::string> matching;
@@ -32,15 +27,6 @@ Error error_of_unapplied(const api::FileInfo& file, const TagsByMember& tags) {
 }
 
 }  // namespace
-
-TagsByMember ask_for_tags(const ApiClient& client) {
-  if (!may_read_members(client)) return std::nullopt;
-  const auto running = client.call(api::kListMembers, {.status = {"alive", "suspect"}});
-  if (!running) return std::nullopt;
-  std::map<std::string, Tags> tags;
-  for (const api::Member& member : running->members) tags[member.name] = member.tags;
-  return tags;
-}
 
 Delivery delivery_of_put(const api::FileInfo& file, const Receivers& receivers, const TagsByMember& tags) {
   Delivery delivery;

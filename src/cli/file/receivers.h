@@ -6,13 +6,9 @@
 #include <vector>
 
 #include "cli/rollout/follow.h"
-#include "hearsay/member.h"
+#include "cli/rollout/tagged_files.h"
 
 namespace hearsay::cli {
-
-// The present tags of the members that are up, by name. None: the role may not read them.
-using TagsByMember = std::optional<std::map<std::string, Tags>>;
-TagsByMember ask_for_tags(const ApiClient& client);
 
 // `tags` also stand in for what a sync of release 0.4 does not report.
 Delivery delivery_of_put(const api::FileInfo& file, const Receivers& receivers, const TagsByMember& tags);

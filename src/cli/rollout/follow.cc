@@ -15,6 +15,7 @@
 #include "cli/rollout/progress.h"
 #include "cli/rollout/status.h"
 #include "cli/rollout/summary.h"
+#include "cli/rollout/tagged_files.h"
 #include "console/interrupts.h"
 #include "hearsay/holders.h"
 
@@ -255,6 +256,8 @@ class FollowedRollout {
     if (!last_.may_return.empty())
       return tell("waiting a few seconds, in case only their agents are restarting: " +
                   base::listed(last_.may_return));
+    if (const auto newly_tagged = members_lacking_tagged_files(client, last_); !newly_tagged.empty())
+      return tell("waiting for " + base::listed(newly_tagged));
     finish_if_delivered();
   }
 
