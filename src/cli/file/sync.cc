@@ -89,10 +89,12 @@ class AgentFiles final : public FileContents {
   std::map<std::string, Hashed> hashed_;  // by name
 };
 
+constexpr const char* kTheAgent = "the agent";
+
 // What the directory should have, or why that cannot be said yet.
 struct Wanted {
   Files files{};
-  std::string waits_for{};  // empty: `files` is complete
+  std::string waits_for{};  // a file, or kTheAgent; empty: `files` is complete
   std::string error{};
   std::uint64_t bytes_here = 0;
   bool is_refused = false;
@@ -101,10 +103,10 @@ struct Wanted {
 Wanted read_wanted(const ApiClient& client, const std::string& prefix) {
   const auto ready = client.call(api::kGetReadiness);
   const auto answer = client.call(api::kListFiles, {.prefix = prefix, .count = false});
-  if (!answer) return {{}, "the agent", describe(answer.error()), 0, answer.error().code == Errc::refused};
+  if (!answer) return {{}, kTheAgent, describe(answer.error()), 0, answer.error().code == Errc::refused};
   // An agent that has just started may know only some of the names.
-  if (!ready) return {{}, "the agent", "it has not joined its cluster yet"};
-  if (!ready->incomplete.empty()) return {{}, "the agent", ready->incomplete};
+  if (!ready) return {{}, kTheAgent, "it has not joined its cluster yet"};
+  if (!ready->incomplete.empty()) return {{}, kTheAgent, ready->incomplete};
   Wanted wanted;
   for (const auto& file : answer->files) {
     const std::string name = file.name, state = file.state;
@@ -144,6 +146,7 @@ Readiness readiness_of_contents(const ApiClient& client, const std::string& pref
   const Wanted wanted = read_wanted(client, prefix);
   if (wanted.waits_for.empty()) return {"it is waiting for " + held.error().cause};
   if (wanted.error.empty()) return {"it is waiting for " + wanted.waits_for};
+  if (wanted.waits_for == kTheAgent) return {"it is waiting for the agent: " + wanted.error, true};
   return {"it cannot get " + wanted.waits_for + ": " + wanted.error, true};
 }
 
