@@ -118,7 +118,9 @@ def tidy(build: Path) -> list[str]:
 
 
 def shared_by(units: Iterable[Unit]) -> Includes:
-    return frozenset.intersection(*(includes_of(unit.file) for unit in units))
+    """Without tables such as routes.inc, which compile only inside the header that includes them."""
+    shared = frozenset.intersection(*(includes_of(unit.file) for unit in units))
+    return frozenset(include for include in shared if not include.endswith('.inc"'))
 
 
 def cost_of(includes: Includes) -> int:
@@ -188,14 +190,19 @@ def alone(build: Path) -> list[str]:
     passed = Passed("alone")
     sources = [unit for unit in units_of(build) if unit not in passed]
     groups = sorted(plan(sources), key=lambda group: -len(group[1]))
+    unchecked = {unit for _, units in groups for unit in units}
+    doubtful: set[Unit] = set()
+    errors = []
     with ThreadPoolExecutor(JOBS) as pool:
-        doubtful = {unit for units in pool.map(lambda group: doubtful_among(group[0], group[1], build), groups)
-                    for unit in units}
-
-        def check(source: Unit) -> str:
-            return passed.record(source, parse(source, build) if doubtful & {source, own_header(source)} else "")
-
-        return list(pool.map(check, sources))
+        results = pool.map(lambda group: doubtful_among(group[0], group[1], build), groups)
+        for (_, units), failed in zip(groups, results):
+            unchecked -= set(units)
+            doubtful.update(failed)
+            # Results are recorded as they come, so that a run that is interrupted is not in vain.
+            for source in [source for source in sources if not unchecked & {source, own_header(source)}]:
+                sources.remove(source)
+                errors.append(passed.record(source, parse(source, build) if doubtful & {source, own_header(source)} else ""))
+    return errors
 
 
 def main(arguments: list[str]) -> int:

@@ -56,3 +56,21 @@ def test_precompiled_headers_hide_no_missing_include(compiled):
     assert sorted(unit for _, units in groups for unit in units) == sorted([*sources, header])
     assert all(shared <= compiled.includes_of(unit.file) for shared, units in groups for unit in units)
     assert set(heavy) in [shared for shared, _ in groups]
+
+
+def test_a_table_that_needs_its_header_is_not_precompiled(compiled):
+    write(compiled, "routes.inc", code="ROUTE(one)")
+    write(compiled, "routes.h", '"routes.inc"')
+    sources = [write(compiled, f"user{number}.cc", '"routes.h"') for number in range(3)]
+    assert [shared for shared, _ in compiled.plan(sources)] == [{'"routes.h"'}]
+
+
+def test_a_source_passes_only_if_it_and_its_own_header_compile(compiled, monkeypatch):
+    header = write(compiled, "x.h")
+    good, bad = write(compiled, "y.cc", "<vector>"), write(compiled, "x.cc", '"x.h"', "<vector>")
+    monkeypatch.setattr(compiled, "units_of", lambda _build: [good, bad])
+    monkeypatch.setattr(compiled, "plan", lambda _sources: [(frozenset(), [good, bad]), (frozenset(), [header])])
+    monkeypatch.setattr(compiled, "doubtful_among", lambda _shared, units, _build: [unit for unit in units if unit == header])
+    monkeypatch.setattr(compiled, "parse", lambda *_: "an error")
+    assert compiled.alone(compiled.ROOT) == ["", "an error"]
+    assert good in compiled.Passed("alone") and bad not in compiled.Passed("alone")
