@@ -469,7 +469,10 @@ def test_a_wait_that_begins_while_the_agent_of_a_new_machine_is_down_gives_it_ti
     wait_until("it reports", lambda: (new.home / "seen").exists() and new.name in names_up(old), 60)
     new.end(end)
     wait_until("it is missed", lambda: rollout(old).get("may_return") == [new.name])
-    assert "only their agents are restarting" in run(old, "rollout status web --wait --timeout 1s", 1)
+    printed = run(old, "rollout status web --wait --timeout 1s", 1)
+    # A crash halts the version as soon as the others are sure of it, which may be before the command begins.
+    is_halted = end == signal.SIGKILL and f"{new.name} went down after it had begun" in printed
+    assert is_halted or "only their agents are restarting" in printed
     wait_until("its time is over", lambda: "may_return" not in rollout(old), 30)
 
 
